@@ -66,6 +66,10 @@ record MqttDiagnostics(
      * fails, and leaves out what is not known within the timeout.
      */
     CompletableFuture<List<ClusterProblem>> notices(Caller caller, MetadataImage image, Duration timeout) {
+        if (image.mqttRoutes().list().isEmpty() && MqttFindings.hasCopiedTopic(image)) {
+            return CompletableFuture.completedFuture(
+                    MqttFindings.setup(image).stream().toList());
+        }
         return hasShards(image)
                 ? findings(caller, image, describeShards(timeout), timeout)
                 : CompletableFuture.completedFuture(

@@ -53,6 +53,13 @@ final class MqttFindings {
                     "MQTT clients are refused, because the cluster's feature level is too low",
                     "when all nodes run this release, run `varve cluster upgrade`"));
         }
+        if (MqttSetup.awaitsCopy(image)) {
+            return Optional.of(finding(
+                    "MQTT_AWAITS_COPY",
+                    "",
+                    "MQTT clients are refused while a restore or a link may still bring their sessions",
+                    "finish `varve remote restore --cluster --execute`, or promote the link"));
+        }
         boolean isInitialized = image.mqttRoutes().initialized();
         boolean getsDefault =
                 !isInitialized && image.topic(MqttSetup.DEFAULT_TOPIC).isEmpty();
@@ -65,7 +72,17 @@ final class MqttFindings {
                                 ? "there is no MQTT route, so every publish is refused"
                                 : "MQTT clients are refused, because there is no route, and the existing topic "
                                         + MqttSetup.DEFAULT_TOPIC + " is not opened to them automatically",
-                        "`varve mqtt route add '#' TOPIC`"));
+                        "`varve mqtt route add '#' " + (hasCopiedTopic(image) ? MqttSetup.DEFAULT_TOPIC : "TOPIC")
+                                + "`"));
+    }
+
+    /** Returns whether a restore or a promotion has brought the default topic, so that devices are expected. */
+    static boolean hasCopiedTopic(MetadataImage image) {
+        return image.topic(MqttSetup.DEFAULT_TOPIC)
+                .filter(topic -> topic.restore().isPresent()
+                        || image.links().values().stream()
+                                .anyMatch(link -> link.promotedTopics().containsKey(topic.name())))
+                .isPresent();
     }
 
     static List<ClusterProblem> withoutTopic(MetadataImage image, List<MqttRoute> routes) {

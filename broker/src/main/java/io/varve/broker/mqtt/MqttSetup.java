@@ -6,17 +6,20 @@ import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.mqtt.device.DeviceLimits;
+import io.varve.broker.state.RestoreMarker;
 import io.varve.coordinator.CoordinatorTopic;
 import io.varve.metadata.Controller;
 import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.MirrorLink;
 import io.varve.metadata.image.MqttRoute;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.mqttcoordinator.MqttNode;
 import io.varve.mqttcoordinator.link.MqttView;
 import io.varve.proto.v1.ErrorReason;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -28,6 +31,10 @@ import java.util.function.Supplier;
 public final class MqttSetup {
     /** The topic of the default route. */
     public static final String DEFAULT_TOPIC = "mqtt";
+
+    /** Warns that the default topic was restored or promoted without the cluster's state. */
+    public static final String ROUTE_NOT_COPIED =
+            "the topic mqtt was copied without its route, so MQTT clients are refused until you run: varve mqtt route add '#' mqtt";
 
     /** The largest write of a shard. A shard whose write is refused would load its state again without end. */
     private static final int STATE_BATCH_BYTES = 1 << 20;
@@ -74,9 +81,43 @@ public final class MqttSetup {
                     topicBytes,
                     "varve topic alter " + MqttNode.STATE_TOPIC + " --set max.message.bytes=" + STATE_BATCH_BYTES);
         }
+        if (awaitsCopy(now)) {
+            return CompletableFuture.failedFuture(new BrokerException(
+                    ErrorReason.ERROR_REASON_COORDINATOR_NOT_AVAILABLE,
+                    "MQTT clients are refused while a restore or a link may still bring their sessions",
+                    "finish varve remote restore --cluster --execute, or promote the link"));
+        }
         return now.mqttRoutes().initialized() && state.isPresent()
                 ? admitLargePackets()
                 : Futures.withBrokerErrors(sharedAttempt()).thenCompose(created -> admitLargePackets());
+    }
+
+    /** M15: a device would create a topic or a session in the place of the copied one. */
+    public static boolean awaitsCopy(MetadataImage now) {
+        return RestoreMarker.of(now).isUnfinished()
+                || (!now.mqttRoutes().initialized()
+                        && now.links().values().stream().anyMatch(MirrorLink::followsCluster));
+    }
+
+    /** Returns whether the default topic is one that this cluster has created for its first device. An operator's route has start offsets. */
+    public static boolean hasAutomaticTopic(MetadataImage now) {
+        return now.topic(DEFAULT_TOPIC)
+                .filter(topic -> topic.mode().isWritable() && topic.restore().isEmpty())
+                .map(topic -> new MqttRoute(
+                        MqttRoute.EVERYTHING, topic.id(), DEFAULT_TOPIC, MqttRoute.Direction.BOTH, List.of()))
+                .filter(route -> now.mqttRoutes().list().equals(List.of(route)))
+                .isPresent();
+    }
+
+    /** Creates the state topic for an import. It also rules out a later default route, which the source may have removed. */
+    public CompletableFuture<Void> readyForImport() {
+        var routes = image.get().mqttRoutes();
+        if (routes.initialized() || routes.list().isEmpty()) {
+            return stateTopic.ready();
+        }
+        // The command creates nothing if the topic's name is taken.
+        NewTopicSpec taken = NewTopicSpec.of(MqttNode.STATE_TOPIC, 1, 0, Map.of());
+        return stateTopic.ready().thenCompose(created -> controller.createDefaultMqttRoute(taken, false));
     }
 
     /**

@@ -3,20 +3,25 @@ package io.varve.broker.mqtt;
 
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.MirrorLink;
 import io.varve.metadata.image.MqttRoute;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.image.TopicMode;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.mqttcoordinator.MqttNode;
 import io.varve.mqttcoordinator.link.MqttView;
 import io.varve.mqttcoordinator.link.MqttView.Leader;
+import io.varve.mqttcoordinator.link.TopicOrigins;
 import io.varve.mqttcoordinator.route.Route;
 import io.varve.mqttcoordinator.route.Routes;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 
 /** Extracts what the MQTT cores need from a metadata image. It is pure, and the simulator uses it too. */
@@ -48,7 +53,32 @@ public final class MqttViews {
                 new Routes(image.mqttRoutes().version(), routes),
                 Collections.unmodifiableMap(topics),
                 upgraded,
-                (int) Math.max(MqttView.PACKET_BYTES_MIN, Math.min(packetBytesMax, retainableBytes)));
+                (int) Math.max(MqttView.PACKET_BYTES_MIN, Math.min(packetBytesMax, retainableBytes)),
+                origins(image, topics.keySet()));
+    }
+
+    private static TopicOrigins origins(MetadataImage image, Set<UUID> routed) {
+        Map<UUID, String> names = new HashMap<>();
+        Map<UUID, String> copiedBy = new HashMap<>();
+        boolean demoted = !routed.isEmpty() && image.featureLevel() >= FeatureRange.CLUSTER_COPIES;
+        for (UUID id : routed) {
+            TopicImage topic = image.topic(id).orElseThrow();
+            names.put(id, topic.name());
+            copiedBy(topic).ifPresent(link -> copiedBy.put(id, link));
+            demoted &= topic.mode().kind() == TopicMode.Kind.READ_ONLY && !topic.isRestoring();
+        }
+        List<String> links = image.links().values().stream()
+                .filter(link -> link.followsCluster() || (link.spec().cluster() && copiedBy.containsValue(link.name())))
+                .map(MirrorLink::name)
+                .toList();
+        return new TopicOrigins(names, copiedBy, demoted && links.isEmpty() ? List.of(TopicOrigins.DEMOTED) : links);
+    }
+
+    /** Returns the link of a mirror, or the empty string for a restored topic. */
+    public static Optional<String> copiedBy(TopicImage topic) {
+        return topic.mode().isMirror()
+                ? Optional.of(topic.mode().link())
+                : topic.restore().map(restore -> "");
     }
 
     private static Route route(MqttRoute route) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.mqttcoordinator.link.MqttStatus;
 import io.varve.mqttcoordinator.link.MqttView;
+import io.varve.mqttcoordinator.link.TopicOrigins;
 import io.varve.mqttcoordinator.route.Routes;
 import io.varve.proto.internal.v1.LinkRequest;
 import io.varve.proto.internal.v1.LinkResponse;
@@ -38,7 +39,8 @@ class ShardAdminTest {
             Routes.NONE,
             Map.of(),
             true,
-            MqttView.PACKET_BYTES_MIN);
+            MqttView.PACKET_BYTES_MIN,
+            TopicOrigins.NONE);
 
     private final TestCluster cluster = new TestCluster(1);
     private final TestDevice publisher = new TestDevice(cluster, "publisher").connectTo(0);

@@ -16,6 +16,7 @@ import io.varve.mqttcoordinator.link.MqttView.Leader;
 import io.varve.mqttcoordinator.link.PeerProcess;
 import io.varve.mqttcoordinator.link.Peers;
 import io.varve.mqttcoordinator.link.Responder;
+import io.varve.mqttcoordinator.link.TopicOrigins;
 import io.varve.mqttcoordinator.route.DataPartition;
 import io.varve.proto.internal.v1.AppendMessages;
 import io.varve.proto.internal.v1.LinkResponse.Status;
@@ -56,7 +57,8 @@ class StaleRequestsTest {
                 TestCluster.ROUTES,
                 Map.of(TestCluster.TOPIC, List.of(new Leader(0, 1))),
                 true,
-                MqttView.PACKET_BYTES_MIN));
+                MqttView.PACKET_BYTES_MIN,
+                TopicOrigins.NONE));
     }
 
     @Test

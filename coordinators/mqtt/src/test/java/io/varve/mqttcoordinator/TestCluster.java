@@ -13,6 +13,7 @@ import io.varve.mqttcoordinator.link.MqttNetwork;
 import io.varve.mqttcoordinator.link.MqttObserver;
 import io.varve.mqttcoordinator.link.MqttStatus;
 import io.varve.mqttcoordinator.link.MqttView;
+import io.varve.mqttcoordinator.link.TopicOrigins;
 import io.varve.mqttcoordinator.route.DataPartition;
 import io.varve.mqttcoordinator.route.Route;
 import io.varve.mqttcoordinator.route.Routes;
@@ -104,6 +105,7 @@ final class TestCluster {
     private final Deque<Runnable> nextStep = new ArrayDeque<>();
     private Routes routes = ROUTES;
     private boolean upgraded = true;
+    private TopicOrigins origins = new TopicOrigins(Map.of(TOPIC, "mqtt"), Map.of(), List.of());
     private long nowMillis;
 
     TestCluster(long seed) {
@@ -207,6 +209,13 @@ final class TestCluster {
         publishView();
     }
 
+    /** @param copiedBy null unless the topic is a copy */
+    void setOrigin(String copiedBy, String... holders) {
+        origins = new TopicOrigins(
+                origins.names(), copiedBy == null ? Map.of() : Map.of(TOPIC, copiedBy), List.of(holders));
+        publishView();
+    }
+
     void setUpgraded(boolean next) {
         upgraded = next;
         publishView();
@@ -218,7 +227,8 @@ final class TestCluster {
                 routes,
                 Map.of(TOPIC, leaders(data)),
                 upgraded,
-                upgraded ? packetBytes : MqttView.PACKET_BYTES_MIN);
+                upgraded ? packetBytes : MqttView.PACKET_BYTES_MIN,
+                origins);
         IntStream.range(0, NODES).filter(node -> node != staleNode).forEach(node -> nodes[node].viewChanged(view));
     }
 

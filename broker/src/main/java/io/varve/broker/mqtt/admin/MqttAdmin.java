@@ -5,9 +5,13 @@ import com.google.protobuf.Message;
 import io.varve.broker.admin.AdminContext;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.error.Futures;
+import io.varve.broker.mqtt.MqttSettings;
+import io.varve.broker.mqtt.MqttSetup;
 import io.varve.broker.security.AuditLog;
 import io.varve.broker.security.Caller;
+import io.varve.broker.state.StateKind;
 import io.varve.mqttcoordinator.MqttNode;
+import io.varve.mqttcoordinator.session.ShardCopies;
 import io.varve.proto.internal.v1.LinkRequest;
 import io.varve.proto.internal.v1.LinkResponse;
 import io.varve.proto.v1.AddMqttRouteRequest;
@@ -28,6 +32,7 @@ import io.varve.proto.v1.ListMqttSessionsRequest;
 import io.varve.proto.v1.ListMqttSessionsResponse;
 import io.varve.proto.v1.RemoveMqttRouteRequest;
 import io.varve.proto.v1.RemoveMqttRouteResponse;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -38,6 +43,7 @@ import java.util.function.Supplier;
  */
 public final class MqttAdmin {
     private final AdminContext context;
+    private final Shards shards;
     private final RouteAdmin routes;
     private final ShardQueries queries;
     private final ShardDeletions deletions;
@@ -50,9 +56,26 @@ public final class MqttAdmin {
     public MqttAdmin(AdminContext context, DataPlane data, AuditLog audit, Shards shards) {
         ShardCalls calls = new ShardCalls(context, shards);
         this.context = context;
+        this.shards = shards;
         this.routes = new RouteAdmin(context, data.queries(), audit);
         this.queries = new ShardQueries(calls, context.image());
         this.deletions = new ShardDeletions(calls, audit);
+    }
+
+    /** Returns what backups and links copy, in the order of export and import. The kinds act as the cluster itself. */
+    public List<StateKind> stateKinds(MqttSettings settings) {
+        MqttSetup setup = new MqttSetup(context, settings);
+        return List.of(
+                new RouteState(context),
+                new ShardState(
+                        "mqtt-retained", List.of(ShardCopies.POSITIONS, ShardCopies.RETAINED), context, shards, setup),
+                new ShardState(
+                        "mqtt-sessions", List.of(ShardCopies.SESSION, ShardCopies.GROUP), context, shards, setup));
+    }
+
+    /** Deletes the topic of {@link MqttSetup#hasAutomaticTopic} as the cluster itself, so that a copy can take its name. It fails if that topic has records. */
+    public CompletableFuture<Void> releaseDefaultTopic() {
+        return Futures.withBrokerErrors(routes.releaseDefaultTopic());
     }
 
     public CompletableFuture<AddMqttRouteResponse> addRoute(Caller caller, AddMqttRouteRequest request) {

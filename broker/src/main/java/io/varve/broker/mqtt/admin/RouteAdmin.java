@@ -5,6 +5,7 @@ import io.varve.broker.admin.AdminContext;
 import io.varve.broker.admin.AdminErrors;
 import io.varve.broker.data.PartitionQueries;
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.mqtt.MqttSetup;
 import io.varve.broker.security.AuditLog;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.MetadataImage;
@@ -26,6 +27,7 @@ import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.RemoveMqttRouteResponse;
 import io.varve.proto.v1.Resource;
 import io.varve.storage.Durability;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -94,6 +96,34 @@ record RouteAdmin(AdminContext context, PartitionQueries offsets, AuditLog audit
                 .removeMqttRoute(filter)
                 .thenRun(() -> audit.changed(caller, "removed MQTT route " + filter))
                 .thenApply(removed -> RemoveMqttRouteResponse.getDefaultInstance());
+    }
+
+    /** The topic is checked again once it has no route, because a device may have published meanwhile. */
+    CompletableFuture<Void> releaseDefaultTopic() {
+        MetadataImage image = context.image().get();
+        if (!MqttSetup.hasAutomaticTopic(image)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        TopicImage topic = image.topic(MqttSetup.DEFAULT_TOPIC).orElseThrow();
+        Caller cluster = Caller.cluster().during("MQTT", "", Duration.ofSeconds(20));
+        return endOffsets(cluster, topic)
+                .thenAccept(RouteAdmin::requireUnused)
+                .thenCompose(empty -> remove(cluster, MqttRoute.EVERYTHING))
+                .thenCompose(removed -> endOffsets(cluster, topic))
+                .thenAccept(RouteAdmin::requireUnused)
+                .thenCompose(empty -> context.controller().deleteTopics(List.of(topic.name())))
+                .thenAccept(results -> results.get(0).error().ifPresent(error -> {
+                    throw new BrokerException(BrokerException.errorOf(error, Outcome.OUTCOME_NOT_APPLIED));
+                }));
+    }
+
+    private static void requireUnused(List<Long> ends) {
+        if (ends.stream().anyMatch(end -> end > 0)) {
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_TOPIC_ALREADY_EXISTS,
+                    "devices have already published to this cluster's own topic mqtt, whose name the copy needs",
+                    "stop them, save their messages with varve consume mqtt -o jsonl, and run varve topic delete mqtt");
+        }
     }
 
     private static void requireLossless(TopicImage topic) {

@@ -67,6 +67,11 @@ public final class MqttFeature implements Feature.WithTopic {
         node.serve(new MqttLinkGrpcService(cores::receive, cores.runtime()::execute));
     }
 
+    @Override
+    public void serve(Broker broker) {
+        broker.mqtt().stateKinds(node.config().feature(MqttSettings.class)).forEach(node.state()::add);
+    }
+
     /** Frames that wait for a slow node use the heap that stored state leaves free. */
     private long queuedFrameBytes() {
         long freeBytes = node.memory().freeBytes(StateShare.MQTT);

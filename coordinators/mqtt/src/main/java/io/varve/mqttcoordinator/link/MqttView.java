@@ -19,14 +19,20 @@ import java.util.UUID;
  * @param packetBytes the largest packet that the cluster can store and deliver
  */
 public record MqttView(
-        List<Leader> shards, Routes routes, Map<UUID, List<Leader>> topics, boolean upgraded, int packetBytes) {
+        List<Leader> shards,
+        Routes routes,
+        Map<UUID, List<Leader>> topics,
+        boolean upgraded,
+        int packetBytes,
+        TopicOrigins origins) {
     /** The packet size that every feature level supports. */
     public static final int PACKET_BYTES_MIN = 1_000_000;
 
     /** What a batch needs besides a packet's bytes, in a data topic or as a retained message. */
     public static final int BATCH_OVERHEAD_BYTES = (1 << 20) - PACKET_BYTES_MIN;
 
-    public static final MqttView EMPTY = new MqttView(List.of(), Routes.NONE, Map.of(), false, PACKET_BYTES_MIN);
+    public static final MqttView EMPTY =
+            new MqttView(List.of(), Routes.NONE, Map.of(), false, PACKET_BYTES_MIN, TopicOrigins.NONE);
 
     private static final int RECORD_OVERHEAD_BYTES = 20_000;
 

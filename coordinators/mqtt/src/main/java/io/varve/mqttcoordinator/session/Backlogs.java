@@ -203,6 +203,10 @@ final class Backlogs {
             shard.deliveries.wake(session); // It may be behind in other partitions.
             return;
         }
+        Feed feed = shard.feeds.of(partition);
+        if (feed != null && feed.replay.scansFor(session)) {
+            return;
+        }
         ReadMessages.Builder read = ReadMessages.newBuilder()
                 .setKind(ReadMessages.Kind.KIND_SCAN)
                 .setMaxMessages(Math.min(FETCH_MAX, room(session)))

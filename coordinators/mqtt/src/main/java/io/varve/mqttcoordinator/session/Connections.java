@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.varve.mqttcoordinator.device.ReasonCodes;
 import io.varve.mqttcoordinator.link.MqttLimits;
+import io.varve.mqttcoordinator.link.TopicOrigins;
 import io.varve.proto.coordinator.v1.ConnectionId;
 import io.varve.proto.coordinator.v1.StoredConnection;
 import io.varve.proto.internal.v1.AttachConnection;
@@ -33,6 +34,9 @@ final class Connections {
                     .thenComparing(session -> session.clientId));
 
     private long tickedWallMillis = Long.MAX_VALUE;
+
+    /** The value of {@link TopicOrigins#holders} on which the deadlines are based. */
+    List<String> holders = List.of();
 
     Connections(Shard shard) {
         this.shard = shard;
@@ -227,7 +231,7 @@ final class Connections {
         long offlineMillis = Math.max(0, shard.cores.wallMillis() - stored.getDisconnectedAtMs());
         if (offlineMillis >= stored.getExpirySeconds() * 1000) {
             end(session);
-        } else if (stored.hasWill() && offlineMillis >= stored.getWillDelaySeconds() * 1000) {
+        } else if (stored.hasWill() && !isHeld(stored) && offlineMillis >= stored.getWillDelaySeconds() * 1000) {
             shard.wills.publish(stored.getWillId(), stored.getWill());
             update(session, stored.toBuilder().clearWill().build());
         }
@@ -249,12 +253,38 @@ final class Connections {
         shard.writer.commit(session, () -> {});
     }
 
-    void update(Session session, @Nullable StoredConnection next) {
+    /** M15: returns whether the session waits for a promotion, here or in the cluster that copies it. */
+    boolean isHeld(StoredConnection stored) {
+        return holders.contains(stored.getCopiedBy());
+    }
+
+    void followHolders() {
+        List<String> next = shard.cores.view().origins().holders();
+        if (!next.equals(holders)) {
+            holders = next;
+            shard.sessions.values().forEach(session -> update(session, session.connection));
+        }
+    }
+
+    void update(Session session, @Nullable StoredConnection wanted) {
+        StoredConnection next = wanted;
+        if (next != null && next.getConnectedAtSource() && !isHeld(next)) {
+            next = next.toBuilder()
+                    .clearConnectedAtSource()
+                    .setDisconnectedAtMs(shard.cores.wallMillis())
+                    .build();
+            shard.writer.changed(session);
+        }
+        if (next != null && holders.contains(TopicOrigins.DEMOTED) && !next.getGroup() && !isHeld(next)) {
+            next = next.toBuilder().setCopiedBy(TopicOrigins.DEMOTED).build();
+            shard.writer.changed(session);
+        }
         byDeadline.remove(session);
         session.connection = next;
         shard.recount(session);
         session.deadlineMillis = Long.MAX_VALUE;
-        if (next != null && !next.hasConnection() && !next.getGroup()) {
+        boolean waits = next != null && isHeld(next) && (next.hasWill() || next.getConnectedAtSource()); // M15
+        if (next != null && !next.hasConnection() && !next.getGroup() && !waits) {
             long seconds = next.hasWill()
                     ? Math.min(next.getWillDelaySeconds(), next.getExpirySeconds())
                     : next.getExpirySeconds();

@@ -14,6 +14,7 @@ import java.util.function.LongConsumer;
 /** Pulls a shard's matches from one data partition. */
 final class Feed {
     final DataPartition partition;
+    final Replay replay;
 
     /** Every record below it has been matched. */
     long position;
@@ -32,6 +33,7 @@ final class Feed {
         this.shard = shard;
         this.partition = partition;
         this.position = position;
+        this.replay = new Replay(shard, this);
     }
 
     /** M7: passes on an offset from which the current filters count, and below which everything was committed before. */
@@ -42,31 +44,45 @@ final class Feed {
     /** Returns whether the feed has reached an offset, and hurries if it has not. */
     boolean reach(long offset) {
         wantedPosition = Math.max(wantedPosition, offset);
-        return position >= offset;
+        return position >= offset && replay.names.isEmpty();
+    }
+
+    /** M14: passes over records whose effects a restore imports. */
+    void skipTo(long offset) {
+        position = Math.max(position, offset);
+        readNumber++;
+        reading = false;
     }
 
     void close() {
         closed = true;
+        replay.finish();
         askingForEnd.forEach(consumer -> consumer.accept(0));
         waitingForEnd.forEach(consumer -> consumer.accept(0));
     }
 
     void send() {
+        replay.send();
         if (!waitingForEnd.isEmpty() && askingForEnd.isEmpty()) {
             askingForEnd = waitingForEnd;
             waitingForEnd = new ArrayList<>();
-            read(ReadMessages.newBuilder().setKind(ReadMessages.Kind.KIND_END), this::ended);
+            read(position, ReadMessages.newBuilder().setKind(ReadMessages.Kind.KIND_END), this::ended);
         }
         if (!reading || (wantedPosition > position && !prompt)) {
             int number = ++readNumber;
             reading = true;
             prompt = wantedPosition > position;
-            read(ReadMessages.newBuilder().setKind(ReadMessages.Kind.KIND_FEED).setPrompt(prompt), response -> {
-                if (number == readNumber) {
-                    reading = false;
-                    fed(response);
-                }
-            });
+            read(
+                    position,
+                    ReadMessages.newBuilder()
+                            .setKind(ReadMessages.Kind.KIND_FEED)
+                            .setPrompt(prompt),
+                    response -> {
+                        if (number == readNumber) {
+                            reading = false;
+                            fed(response);
+                        }
+                    });
         }
     }
 
@@ -96,9 +112,9 @@ final class Feed {
         }
     }
 
-    private void read(ReadMessages.Builder read, Consumer<LinkResponse> then) {
+    void read(long offset, ReadMessages.Builder read, Consumer<LinkResponse> then) {
         shard.registrations.stamp(shard.cores.view().leader(partition).nodeId(), read);
-        shard.read(new Ref(partition, position), read, response -> {
+        shard.read(new Ref(partition, offset), read, response -> {
             if (response.getStatus() == LinkResponse.Status.STATUS_UNREGISTERED) {
                 shard.registrations.lost(read.getRegistration());
             }

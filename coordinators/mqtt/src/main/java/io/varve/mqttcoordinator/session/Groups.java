@@ -203,7 +203,7 @@ final class Groups {
                 } else if (now - member.heardMillis >= Calls.PARK_MILLIS) {
                     answer(group, member, LinkResponse.newBuilder());
                 }
-                if (now >= member.verifyMillis) {
+                if (now >= member.verifyMillis && !shard.connections.isHeld(requireNonNull(session.connection))) {
                     verify(session, group, member);
                 }
             }

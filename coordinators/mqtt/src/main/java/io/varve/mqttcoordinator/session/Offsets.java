@@ -27,6 +27,10 @@ final class Offsets {
                 topic.getOffsetsList().stream().mapToLong(Long::longValue).toArray());
     }
 
+    boolean has(UUID topicId) {
+        return byTopic.containsKey(topicId);
+    }
+
     int size() {
         return byTopic.values().stream().mapToInt(offsets -> offsets.length).sum();
     }

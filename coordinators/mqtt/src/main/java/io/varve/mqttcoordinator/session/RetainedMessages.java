@@ -105,6 +105,58 @@ final class RetainedMessages {
         }
     }
 
+    /** M14: imports a value unless the feed has found it or a later one. Returns the limit that refused it, or null. */
+    @Nullable
+    String put(LoggedMessage copy) {
+        String name = copy.getMessage().getTopic();
+        Ref ref = Ref.of(copy.getPosition());
+        LoggedMessage stored = messages.get(name);
+        if (stored != null) {
+            Ref known = Ref.of(stored.getPosition());
+            if (known.partition().equals(ref.partition())
+                    ? known.offset() > ref.offset()
+                            || (known.equals(ref) && stored.getMessage().equals(copy.getMessage()))
+                    : known.offset() >= shard.copies.exported.get(known.partition())
+                            && shard.feeds.of(known.partition()) != null) {
+                return null;
+            }
+        }
+        String limit = quota.admit(copy);
+        if (limit == null) {
+            load(name, copy);
+            changed.add(name);
+            beginCheck(copy);
+        }
+        return limit;
+    }
+
+    /** Searches the records that the feed has passed for a deletion of an imported value. */
+    void beginCheck(LoggedMessage copy) {
+        Feed feed = shard.feeds.of(DataPartition.of(copy.getPosition()));
+        if (feed != null && copy.hasCheckFromOffset() && copy.getCheckFromOffset() < feed.position) {
+            feed.replay.names.add(copy.getMessage().getTopic());
+            feed.replay.rewind(copy.getCheckFromOffset());
+        } else {
+            checked(copy.getMessage().getTopic());
+        }
+    }
+
+    /** The name has a record at this offset. The feed had left it without a value, so its last record is a deletion. */
+    void check(String name, long offset) {
+        LoggedMessage stored = messages.get(name);
+        if (stored != null && stored.hasCheckFromOffset() && offset >= stored.getCheckFromOffset()) {
+            delete(name);
+        }
+    }
+
+    void checked(String name) {
+        LoggedMessage stored = messages.get(name);
+        if (stored != null && stored.hasCheckFromOffset()) {
+            load(name, stored.toBuilder().clearCheckFromOffset().build());
+            changed.add(name);
+        }
+    }
+
     /** A route with publisher order spreads one name over several partitions, so the time of receipt decides between them. */
     private boolean isOutdated(LoggedMessage logged) {
         LoggedMessage stored = messages.get(logged.getMessage().getTopic());

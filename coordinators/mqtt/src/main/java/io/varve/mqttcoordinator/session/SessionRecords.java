@@ -170,7 +170,7 @@ final class SessionRecords {
     }
 
     /** Leaves out the marks and the last packet id, whose changes alone need no write. */
-    private static StoredDelivery delivery(Session session) {
+    static StoredDelivery delivery(Session session) {
         StoredDelivery.Builder stored = StoredDelivery.newBuilder().addAllRetained(session.pages.firstCursors());
         session.inFlight.forEach((packetId, one) -> {
             if (one.share == null) {

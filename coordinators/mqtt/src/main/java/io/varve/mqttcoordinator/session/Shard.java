@@ -57,6 +57,7 @@ public final class Shard implements StateMachine {
     final Groups groups = new Groups(this);
     final Memberships memberships = new Memberships(this);
     final ShardAdmin admin = new ShardAdmin(this);
+    final ShardCopies copies = new ShardCopies(this);
     int epoch;
 
     /** Distinguishes this load from all others, of all shards. */
@@ -100,6 +101,7 @@ public final class Shard implements StateMachine {
         instance = Long.toUnsignedString(cores.peers().incarnation(), Character.MAX_RADIX) + "-" + cores.nextNumber();
         feeds.followRoutes();
         sessions.values().removeIf(session -> session.connection == null);
+        connections.holders = cores.view().origins().holders();
         Map<DataPartition, DataPartition> partitions = new TreeMap<>();
         for (Session session : List.copyOf(sessions.values())) {
             StoredConnection stored = requireNonNull(session.connection);
@@ -116,6 +118,7 @@ public final class Shard implements StateMachine {
             }
         }
         wills.begin();
+        List.copyOf(retained.byName().values()).forEach(retained::beginCheck);
     }
 
     @Override
@@ -142,6 +145,7 @@ public final class Shard implements StateMachine {
 
     public void viewChanged() {
         feeds.followRoutes();
+        connections.followHolders();
     }
 
     /** Handles a relay's batch, and returns false if its channel is not open. */

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -25,11 +26,11 @@ import org.jspecify.annotations.Nullable;
 final class ShardAdmin {
     private static final int PAGE_BYTES = 128 << 10;
     private static final int NAMES_EXAMINED_MAX = 2000;
-    private static final int DELETIONS_WAITING_MAX = 8; // M11
+    private static final int CHANGES_WAITING_MAX = 8; // M11
 
     private final Shard shard;
     private @Nullable ShardSurvey survey;
-    private int deletionsWaiting;
+    private int changesWaiting;
 
     ShardAdmin(Shard shard) {
         this.shard = shard;
@@ -49,6 +50,7 @@ final class ShardAdmin {
                 }
                 survey.reportTo(responder);
             }
+            case COPY -> shard.copies.handle(request.getCopy(), responder);
             case BODY_NOT_SET -> responder.refuse("this node does not know the request");
         }
     }
@@ -124,35 +126,42 @@ final class ShardAdmin {
      * have reached the log's ends, and the answer until a checkpoint has stored those positions (M6).
      */
     private void deleteRetained(List<String> names, Responder responder) {
-        if (deletionsWaiting >= DELETIONS_WAITING_MAX) {
-            responder.retry(deletionsWaiting + " deletions are waiting for the leaders of routed topics");
+        withEnds(
+                responder,
+                ends -> shard.retained.whenReached(ends, responder, () -> {
+                    ShardAdminResponse.Builder response = ShardAdminResponse.newBuilder();
+                    for (String name : names) {
+                        if (shard.retained.delete(name)) {
+                            response.addDeleted(name);
+                        }
+                    }
+                    shard.writer.checkpoint(() -> answer(responder, response));
+                }));
+    }
+
+    /** Passes on the ends of the delivered partitions, or fails the request. */
+    void withEnds(Responder responder, Consumer<Offsets> then) {
+        if (changesWaiting >= CHANGES_WAITING_MAX) {
+            responder.retry(changesWaiting + " imports or deletions are waiting for the leaders of routed topics");
             return;
         }
-        deletionsWaiting++;
+        changesWaiting++;
         long deadlineMillis = shard.cores.steadyMillis() + Calls.PARK_MILLIS;
         Offsets ends = new Offsets();
         shard.feeds.findEnds(List.copyOf(shard.feeds.all()), ends, () -> {
-            deletionsWaiting--;
+            changesWaiting--;
             if (shard.cores.steadyMillis() >= deadlineMillis) { // The operator may have seen a failure already.
                 responder.retry("the leader of a routed topic did not answer in time");
                 return;
             }
-            shard.retained.whenReached(ends, responder, () -> {
-                ShardAdminResponse.Builder response = ShardAdminResponse.newBuilder();
-                for (String name : names) {
-                    if (shard.retained.delete(name)) {
-                        response.addDeleted(name);
-                    }
-                }
-                shard.writer.checkpoint(() -> answer(responder, response));
-            });
+            then.accept(ends);
         });
     }
 
-    private record Listing<T>(List<T> items, String continueAfter) {}
+    record Listing<T>(List<T> items, String continueAfter) {}
 
     /** @param listing returns null for a value that is left out */
-    private static <V, T extends MessageLite> Listing<T> list(
+    static <V, T extends MessageLite> Listing<T> list(
             NavigableMap<String, V> all, String prefix, String after, int maxItems, Function<V, @Nullable T> listing) {
         List<T> items = new ArrayList<>();
         int bytes = 0;

@@ -220,7 +220,7 @@ final class SubscriptionPages {
         return pages.get(number);
     }
 
-    private static StoredSubscription encode(Subscription subscription) {
+    static StoredSubscription encode(Subscription subscription) {
         return StoredSubscription.newBuilder()
                 .setSubscription(subscription.options())
                 .addAllStarts(subscription.starts().encode())
