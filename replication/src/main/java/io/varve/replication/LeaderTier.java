@@ -4,6 +4,7 @@ package io.varve.replication;
 import io.netty.buffer.ByteBuf;
 import io.varve.record.BatchHeader;
 import io.varve.replication.producer.AbortedRanges;
+import io.varve.replication.producer.ProducerStates;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.LogException;
@@ -29,6 +30,8 @@ final class LeaderTier implements LocalLog {
     /** The high watermark at one periodic maintenance. */
     private record Sample(long highWatermark, long nanos) {}
 
+    final BackupPin pin;
+
     private final Partition partition;
     private final ReadSource source;
     private final PartitionLog log;
@@ -46,6 +49,7 @@ final class LeaderTier implements LocalLog {
     LeaderTier(Partition partition, ReadSource source, PartitionState state, TierSettings tiering, boolean reconciles) {
         this.partition = partition;
         this.source = source;
+        this.pin = new BackupPin(source);
         this.log = source.log();
         this.leaderEpoch = state.leaderEpoch();
         this.mode = state.mode();
@@ -66,6 +70,7 @@ final class LeaderTier implements LocalLog {
 
     void close() {
         isClosed = true;
+        pin.release();
         remote.close();
     }
 
@@ -92,8 +97,13 @@ final class LeaderTier implements LocalLog {
         }
         TierSettings limits = tiering;
         long uploaded = Math.min(highWatermark, status.endOffset()); // O6
+        long ageMillis = limits.localRetentionMillis();
+        // O6: a record is at least as old as its upload, even if its timestamp is in the future or missing.
+        long aged = ageMillis == LogSettings.UNLIMITED || nowMillis <= ageMillis
+                ? 0
+                : Math.min(uploaded, remote.uploadedBefore(nowMillis - ageMillis));
         return Math.max(
-                Math.min(highWatermark, status.logStartOffset()), // O7
+                Math.max(aged, Math.min(highWatermark, status.logStartOffset())), // O7
                 log.retentionStart(nowMillis, uploaded, limits.localRetentionBytes(), limits.localRetentionMillis()));
     }
 
@@ -268,6 +278,39 @@ final class LeaderTier implements LocalLog {
                         .orElseThrow(() -> new CompletionException(notLeading()))
                         .openTransactions(),
                 source.loop()::post);
+    }
+
+    @Override
+    public CompletableFuture<ByteBuffer> producersAt(long endOffset, int bytesMax) {
+        long nowMillis = source.loop().nowMillis();
+        return onThreads(source.runtime().backlog().threads(), () -> {
+            ProducerStates states = ProducerReplay.upTo(log, partition.shell().producers, endOffset, nowMillis, true);
+            states.release();
+            if (isClosed) {
+                throw notLeading();
+            }
+            if (endOffset < log.localStartOffset() || endOffset > log.writtenEndOffset()) {
+                throw new LogException(
+                        LogException.Kind.OUT_OF_RANGE, "offset " + endOffset + " is not in the log of " + name());
+            }
+            return states.encodeForReset(endOffset, bytesMax);
+        });
+    }
+
+    @Override
+    public void pin(int millis) {
+        source.loop().post(() -> {
+            if (millis <= 0) {
+                pin.release();
+            } else if (!isClosed && source.isLeader() && stableOffset() >= 0) {
+                pin.hold(millis);
+            }
+        });
+    }
+
+    @Override
+    public long pinnedOffset() {
+        return pin.offset();
     }
 
     private LogException notLeading() {

@@ -18,6 +18,9 @@ public interface LocalLog {
     /** The result of {@link #crcBefore} for a batch that compaction may have rewritten. */
     long NOT_COMPARABLE = -2;
 
+    /** The {@link #pinnedOffset} of a log without a pin. */
+    long NOT_PINNED = Long.MAX_VALUE;
+
     /** Whether every replica has the same bytes for this batch. Each replica compacts on its own, and a topic may have been compacted earlier. */
     static boolean isComparable(ByteBuffer batches, int at) {
         return BatchHeader.recordCount(batches, at) > BatchHeader.lastOffsetDelta(batches, at)
@@ -77,4 +80,13 @@ public interface LocalLog {
 
     /** Returns the transactions that have no marker in the log, committed or not (O5). */
     CompletableFuture<List<OpenTransactions.Open>> openTransactions();
+
+    /** Returns the encoded producer state as of {@code endOffset}, which must be within the log (O5). It may replay the whole log. */
+    CompletableFuture<ByteBuffer> producersAt(long endOffset, int bytesMax);
+
+    /** Delays trims and the compaction of later records for this long, or with 0 no longer (O28). It has no effect without a {@link #stableOffset}. */
+    void pin(int millis);
+
+    /** Returns an offset that no compaction has passed, or {@link #NOT_PINNED}. */
+    long pinnedOffset();
 }

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Partition {
     /** A producer expires after this idle time, which is far above any delivery timeout (P41). */
-    static final Duration PRODUCER_EXPIRY = Duration.ofDays(7);
+    public static final Duration PRODUCER_EXPIRY = Duration.ofDays(7);
 
     /** The offset that makes {@link #trim} delete all committed records. */
     public static final long HIGH_WATERMARK = -1;
@@ -268,7 +268,7 @@ public final class Partition {
     /** As {@link #trim}, for a link. It is refused unless the partition is a mirror in this leader epoch (X12), on which {@link #trim} is refused. */
     public CompletableFuture<OffsetAnswer> trimCopy(long offset, int leaderEpoch) {
         CompletableFuture<OffsetAnswer> answer = new CompletableFuture<>();
-        loop.post(() -> shell.trim(offset, leaderEpoch, answer));
+        loop.post(() -> shell.tiers.admit(() -> shell.trim(offset, leaderEpoch, answer)));
         return answer;
     }
 
@@ -356,8 +356,9 @@ public final class Partition {
 
     /** Returns what a compaction pass may rely on, on a leader or a follower (T19). It is empty while the producer state is unknown. */
     public CompletableFuture<Optional<StableLog>> stableLog() {
-        return ask(() ->
-                replica.producers().map(states -> new StableLog(replica.lastStableOffset(), states.producerIds())));
+        return ask(() -> replica.producers()
+                .map(states ->
+                        new StableLog(shell.tiers.compactionLimit(replica.lastStableOffset()), states.producerIds())));
     }
 
     /** Reports that compaction has removed all aborted records below {@code offset}, so that their ranges can be dropped (T18). */

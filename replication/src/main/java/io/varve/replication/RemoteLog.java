@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The records of a tiered partition in the object store, as its leader uses them in one leader epoch. Followers have none.
@@ -76,6 +77,16 @@ public interface RemoteLog {
      * begin when {@link LocalLog#stableOffset} is no longer negative, which is after the reset.
      */
     CompletableFuture<Long> reconcile();
+
+    /** Hands over the encoded producer state for the reset that {@link #reconcile} has called for, once. It is null if the store has none. */
+    default @Nullable ByteBuffer takeProducers() {
+        return null;
+    }
+
+    /** Returns an offset below which all records were uploaded before this time, or 0 (O6). */
+    default long uploadedBefore(long millis) {
+        return 0;
+    }
 
     /**
      * Loads the block that has the batch with {@code offset} (O10). It is called only while the status is known, and fails if the offset is not

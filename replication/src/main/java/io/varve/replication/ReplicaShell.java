@@ -20,6 +20,7 @@ import io.varve.storage.Damage;
 import io.varve.storage.LogException;
 import io.varve.storage.LogTail;
 import io.varve.storage.PartitionLog;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -444,6 +445,12 @@ final class ReplicaShell extends LoopMember {
             if (reconciles) {
                 var unused = tier.remote().reconcile().thenAccept(offset -> post(() -> onReconciled.accept(offset)));
             }
+        }
+
+        @Override
+        public @Nullable ByteBuffer takeRemoteProducers() {
+            LeaderTier tier = tiers.leader();
+            return tier == null ? null : tier.remote().takeProducers();
         }
 
         @Override

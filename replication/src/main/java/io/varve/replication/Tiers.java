@@ -49,6 +49,22 @@ final class Tiers {
                 && !log.settings().compaction().enabled();
     }
 
+    /** Returns the offset below which the log may be compacted (O28). */
+    long compactionLimit(long stableOffset) {
+        LeaderTier tier = leader;
+        return tier == null ? stableOffset : Math.min(stableOffset, tier.pinnedOffset());
+    }
+
+    /** Runs a trim, which a pin can delay (O28). Only the loop may call it. */
+    void admit(Runnable trim) {
+        LeaderTier tier = leader;
+        if (tier == null) {
+            trim.run();
+        } else {
+            tier.pin.admit(trim);
+        }
+    }
+
     RemoteLog.Status status() {
         LeaderTier tier = leader;
         return tier == null ? RemoteLog.Status.UNKNOWN : tier.remote().status();

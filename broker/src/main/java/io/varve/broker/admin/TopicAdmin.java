@@ -43,20 +43,30 @@ import io.varve.proto.v1.TopicListing;
 import io.varve.replication.Partition;
 import io.varve.replication.PartitionStatus;
 import io.varve.replication.Role;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Creates, deletes, extends and describes topics. {@link AdminOperations} states the contract. */
 public final class TopicAdmin {
+    private static final Logger LOG = LoggerFactory.getLogger(TopicAdmin.class);
+    private static final Duration FINAL_BACKUP_MAX = Duration.ofSeconds(15);
 
     private final AdminContext context;
     private final PartitionQueries partitions;
     private final RecordDeletions deletions;
+    // volatile: set at the start, read by the call threads
+    private volatile FinalBackup finalBackup = (topics, limit) -> CompletableFuture.completedFuture(Map.of());
 
     TopicAdmin(AdminContext context, PartitionQueries partitions, RecordDeletions deletions) {
         this.context = context;
@@ -172,21 +182,65 @@ public final class TopicAdmin {
         return new MutationQuota(context, caller, false).deletion(unlimitedDeletion(caller));
     }
 
-    private Authorized<List<String>, List<DeleteTopicResult>> unlimitedDeletion(Caller caller) {
-        return context.onCallThread(
-                caller,
-                names -> submitUnrefused(
-                        names,
-                        name -> SchemaTopicAccess.deletionRefusal(
-                                        caller, context.image().get(), name)
-                                .map(error -> topicNotDeleted(name, error)),
-                        context.controllerFor(caller)::deleteTopics,
-                        TopicAdmin::deleted));
+    public void beforeDeletion(FinalBackup backup) {
+        finalBackup = backup;
     }
 
-    private static DeleteTopicResult deleted(TopicResult result) {
+    private Authorized<List<String>, List<DeleteTopicResult>> unlimitedDeletion(Caller caller) {
+        return context.onCallThread(caller, names -> {
+            MetadataImage before = context.image().get();
+            List<TopicImage> tiered = names.stream()
+                    .distinct()
+                    .flatMap(name -> before.topic(name).stream())
+                    .filter(topic -> topic.isTiered()
+                            && !topic.isRestoring()
+                            && deletionRefusal(caller, before, topic.name()).isEmpty())
+                    .toList();
+            Function<Map<String, String>, CompletableFuture<List<DeleteTopicResult>>> delete =
+                    lacking -> submitUnrefused(
+                            names,
+                            name -> deletionRefusal(caller, before, name).map(error -> topicNotDeleted(name, error)),
+                            context.controllerFor(caller)::deleteTopics,
+                            result -> deleted(result, lacking.get(result.name())));
+            return tiered.isEmpty()
+                    ? delete.apply(Map.of())
+                    : backUp(caller, tiered).thenComposeAsync(delete, context.calls());
+        });
+    }
+
+    /** O28: a backup never prevents a deletion, which is also the way out of a lost store. It leaves half of the caller's time for that. */
+    private CompletableFuture<Map<String, String>> backUp(Caller caller, List<TopicImage> topics) {
+        Duration limit =
+                Collections.min(List.of(FINAL_BACKUP_MAX, caller.timeLeft().dividedBy(2)));
+        return CompletableFuture.completedFuture(topics)
+                .thenCompose(same -> finalBackup.complete(same, limit))
+                .exceptionally(failure -> topics.stream()
+                        .collect(Collectors.toMap(
+                                TopicImage::name,
+                                topic -> "its latest records and committed offsets may be missing ("
+                                        + BrokerException.errorOf(failure).getMessage() + ")")));
+    }
+
+    /** The command names the topic, so it must not reach one that was created while the request waited for a backup. */
+    private Optional<Error> deletionRefusal(Caller caller, MetadataImage before, String name) {
+        MetadataImage now = context.image().get();
+        return now.topic(name)
+                .filter(topic -> before.topic(topic.id()).isEmpty())
+                .map(
+                        created -> ErrorReasons.error(
+                                ErrorReason.ERROR_REASON_INVALID_REQUEST,
+                                "topic " + name
+                                        + " was created after its deletion was requested, so repeat the request if you mean the new topic"))
+                .or(() -> SchemaTopicAccess.deletionRefusal(caller, now, name));
+    }
+
+    private static DeleteTopicResult deleted(TopicResult result, @Nullable String lacking) {
         var deleted = DeleteTopicResult.newBuilder().setName(result.name());
         result.error().map(AdminErrors::of).ifPresent(deleted::setError);
+        if (lacking != null && !deleted.hasError()) {
+            deleted.setWarning("the backup of the deleted topic " + result.name() + " is incomplete: " + lacking);
+            LOG.warn("{}", deleted.getWarning());
+        }
         return deleted.build();
     }
 

@@ -42,6 +42,9 @@ final class TopicDelete extends ReportCommand {
             if (failures.noteWithOutcome(result.hasError(), result.getError())) {
                 text.append("deleted " + result.getName() + "\n");
             }
+            if (!result.getWarning().isEmpty()) {
+                console().note(result.getWarning());
+            }
         }
         return finish(failures, answer, text);
     }

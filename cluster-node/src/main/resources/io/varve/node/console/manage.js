@@ -125,7 +125,9 @@ export const deleteTopic = ({ topic }) => ({
   confirm: topic,
   fields: () => warning("This permanently deletes the topic and all of its records."),
   async run() {
-    only((await change("DeleteTopics", { names: [topic] })).results);
-    return { message: `Deleted topic ${topic}.`, next: address("topics") };
+    const { results } = await change("DeleteTopics", { names: [topic] });
+    only(results);
+    const note = results[0].warning ? ` Warning: ${results[0].warning}.` : "";
+    return { message: `Deleted topic ${topic}.${note}`, next: address("topics") };
   },
 });

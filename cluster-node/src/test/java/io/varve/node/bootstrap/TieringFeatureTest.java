@@ -8,9 +8,12 @@ import io.varve.node.config.ConfigException;
 import io.varve.node.config.NodeConfig;
 import io.varve.proto.Uuids;
 import io.varve.proto.tiering.v1.StoreIdentity;
+import io.varve.proto.v1.DeleteTopicsRequest;
 import io.varve.proto.v1.NewRecord;
 import io.varve.proto.v1.NewTopic;
 import io.varve.proto.v1.NodeMetadata;
+import io.varve.proto.v1.RemoteServiceGrpc;
+import io.varve.proto.v1.RestoreTopicsRequest;
 import io.varve.tiering.format.Formats;
 import io.varve.tiering.format.Keys;
 import java.nio.file.Files;
@@ -39,7 +42,7 @@ class TieringFeatureTest {
         Path other = Files.createDirectory(directory.resolve("other"));
         Path mount = Files.createSymbolicLink(directory.resolve("mount"), other);
         int[] voter = {VoterNode.freePort(), VoterNode.freePort()};
-        cluster.nodes.addAll(TestNode.startAll(List.of(config(1, voter, first), config(2, voter, mount))));
+        cluster.nodes.addAll(TestNode.startAll(List.of(config(1, voter, first, 200), config(2, voter, mount, 200))));
         TestNode node = cluster.nodes.get(0);
         await().atMost(LIMIT)
                 .untilAsserted(() -> assertThat(node.clusterMetadata().getNodesList())
@@ -76,8 +79,56 @@ class TieringFeatureTest {
         });
     }
 
+    @Test
+    void shouldUploadTheRestOfADeletedTopicOrSayWhatItsBackupLacks() throws Exception { // O28
+        Path store = Files.createDirectory(directory.resolve("store"));
+        int[] voter = {VoterNode.freePort(), VoterNode.freePort()};
+        cluster.nodes.addAll(
+                TestNode.startAll(List.of(config(1, voter, store, 300_000), config(2, voter, store, 300_000))));
+        TestNode node = cluster.nodes.get(1);
+        for (String name : List.of("orders", "paused")) {
+            NewTopic.Builder topic = TestNode.topic(name, 2, 2)
+                    .putConfigs("remote.storage.enable", "true")
+                    .putConfigs("remote.log.copy.disable", Boolean.toString(name.equals("paused")));
+            await().atMost(LIMIT)
+                    .untilAsserted(
+                            () -> assertThat(node.tryCreate(topic).getError().getMessage())
+                                    .isEmpty());
+            for (int partition : new int[] {0, 1, 0, 1, 0, 1}) {
+                await().atMost(LIMIT)
+                        .until(() -> TestNode.outcome(() -> node.append(
+                                        name, partition, NewRecord.newBuilder().setValueText("x")))
+                                .equals("ok"));
+            }
+        }
+
+        var deleted = node.topics()
+                .deleteTopics(DeleteTopicsRequest.newBuilder()
+                        .addNames("orders")
+                        .addNames("paused")
+                        .build());
+
+        assertThat(deleted.getResults(0).getWarning()).isEmpty();
+        assertThat(deleted.getResults(1).getWarning())
+                .contains("partition 0 lacks the offsets 0 to 2 (remote.log.copy.disable is set)");
+        RemoteServiceGrpc.newBlockingStub(node.channel())
+                .restoreTopics(RestoreTopicsRequest.newBuilder()
+                        .addTopics("orders")
+                        .setExecute(true)
+                        .build());
+        for (int partition : new int[] {0, 1}) {
+            long offset = await().atMost(LIMIT)
+                    .ignoreExceptions()
+                    .until(
+                            () -> node.append(
+                                    "orders", partition, NewRecord.newBuilder().setValueText("y")),
+                            any -> true);
+            assertThat(offset).isEqualTo(3);
+        }
+    }
+
     /** @param voter the Raft port and the peer port of node 1, which is the only voter */
-    private NodeConfig config(int id, int[] voter, Path store) throws ConfigException {
+    private NodeConfig config(int id, int[] voter, Path store, int intervalMillis) throws ConfigException {
         return TestNode.config("""
                 node.id: %d
                 storage.directories: ["%s"]
@@ -91,7 +142,7 @@ class TieringFeatureTest {
                 disk.watermark.hard.bytes: 0
                 session.timeout.ms: 10000
                 remote.url: "%s"
-                remote.upload.interval.ms: 200
+                remote.upload.interval.ms: %d
                 """.formatted(
                         id,
                         directory.resolve("node" + id),
@@ -100,6 +151,7 @@ class TieringFeatureTest {
                         id == 1 ? voter[1] : VoterNode.freePort(),
                         voter[0],
                         voter[1],
-                        store.toUri()));
+                        store.toUri(),
+                        intervalMillis));
     }
 }

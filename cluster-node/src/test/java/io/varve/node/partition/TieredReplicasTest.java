@@ -121,6 +121,46 @@ class TieredReplicasTest {
     }
 
     @Test
+    void shouldStoreNoRetryTwiceAfterAReset() throws Exception { // O5
+        remote.upload(5);
+        remote.producers = get(remote.local().producersAt(5, 1000));
+        CompletableFuture<Void> leads = replicas.electUncleanly(away);
+        claim().complete(5L);
+        get(leads);
+        replicas.awaitReplication();
+
+        sequence = 0;
+        get(send());
+        assertThat(away.log.stagedEndOffset()).isEqualTo(5);
+        sequence = 5;
+        append(1);
+        assertThat(replicas.node(2).log.producerSnapshot(5)).isPresent();
+    }
+
+    @Test
+    void shouldDeleteUploadedRecordsLocallyAlthoughTheirTimestampsAreInTheFuture() throws Exception { // O6
+        remote.upload(6);
+        remote.uploadedAtMillis = 10;
+
+        assertThat(get(leader().maintain(10))).isZero();
+        assertThat(get(leader().maintain(20))).isEqualTo(6);
+    }
+
+    @Test
+    void shouldDelayTrimsAndCompactionWhilePinned() throws Exception { // O28
+        remote.local().pin(60_000);
+        append(1);
+        var trim = leader().trim(2);
+
+        assertThat(get(leader().stableLog()).orElseThrow().lastStableOffset()).isEqualTo(8);
+        assertThat(remote.logStart).isZero();
+        remote.local().pin(0);
+        get(trim);
+        assertThat(remote.logStart).isEqualTo(2);
+        assertThat(get(leader().stableLog()).orElseThrow().lastStableOffset()).isEqualTo(9);
+    }
+
+    @Test
     void shouldKeepTheLogOfAnUncleanLeaderThatHasAllUploadedRecords() throws Exception { // O5
         remote.upload(2);
         CompletableFuture<Void> leads = replicas.electUncleanly(away);

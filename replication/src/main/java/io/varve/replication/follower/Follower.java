@@ -206,9 +206,9 @@ public final class Follower {
         return truncation;
     }
 
-    /** Makes a reset with an empty producer state due, for a replica that is about to lead (O5). No other truncation may be due. */
-    public void requestReset(long offset) {
-        truncation = new TruncationRequest(offset, true, null);
+    /** Makes a reset due, for a replica that is about to lead (O5). No other truncation may be due. */
+    public void requestReset(long offset, @Nullable ByteBuffer producers) {
+        truncation = new TruncationRequest(offset, true, producers);
     }
 
     /** Called when the log is truncated, possibly before the producer state is rebuilt. The high watermark must stay within the log (I10). */

@@ -7,7 +7,9 @@ import io.varve.replication.protocol.InSyncProposal;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.replication.protocol.PeerStream;
 import io.varve.replication.protocol.ReplicaMessage;
+import java.nio.ByteBuffer;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A replica's interface to its node. It is called on the replica's loop. An implementation only enqueues, and never
@@ -88,6 +90,11 @@ public interface ReplicaPort {
     default void openRemoteLog(
             PartitionState state, TierSettings tiering, boolean reconciles, LongConsumer onReconciled) {
         throw new InvariantException("this node cannot lead tiered partitions");
+    }
+
+    /** See {@link io.varve.replication.RemoteLog#takeProducers}. */
+    default @Nullable ByteBuffer takeRemoteProducers() {
+        return null;
     }
 
     /** Reports that the role or the epoch in {@code Replica.status()} has changed. */

@@ -378,6 +378,15 @@ public final class ProducerStates {
         return ProducerCodec.encode(byProducer, transactions, highestEvictedId, bytesMax);
     }
 
+    /** Drops the ended transactions, and encodes the rest for a log that begins at {@code endOffset} (O5). */
+    public ByteBuffer encodeForReset(long endOffset, int bytesMax) {
+        if (transactions != null) {
+            transactions.committedUpTo(endOffset);
+            transactions.aborted().dropBelow(endOffset);
+        }
+        return encode(bytesMax);
+    }
+
     /** Encodes the whole state. The caller stores it with the end offset to which it applies. */
     public ByteBuffer encode() {
         return encode(Integer.MAX_VALUE);

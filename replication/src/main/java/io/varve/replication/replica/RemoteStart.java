@@ -68,7 +68,8 @@ final class RemoteStart {
             current.problem = "";
             readyEpoch = epoch;
             if (resetOffset != RemoteLog.NO_RESET) {
-                follower.requestReset(resetOffset); // O5: a due truncation comes before the leadership.
+                // O5: a due truncation comes before the leadership.
+                follower.requestReset(resetOffset, port.takeRemoteProducers());
             }
         }
     }

@@ -65,7 +65,7 @@ final class Truncation {
         ByteBuffer shipped = producersStored ? null : request.producers();
         if (started == null) {
             apply(request);
-        } else if (shipped != null && follower.isTruncating()) {
+        } else if (shipped != null && (follower.isTruncating() || request.reset())) { // O5: a leader has no session.
             storeProducers(shipped);
         } else if (!producers.areValid() && follower.isTruncating()) {
             work.replayProducers(producers::replayed, onChangeFailed); // Replaying now saves the time at a failover.

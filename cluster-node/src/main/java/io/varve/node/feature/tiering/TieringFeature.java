@@ -15,9 +15,11 @@ import io.varve.node.feature.Feature;
 import io.varve.node.feature.FeatureContext;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.StoreCheckServiceGrpc;
+import io.varve.proto.internal.v1.UploadServiceGrpc;
 import io.varve.replication.RemoteLog;
 import io.varve.tiering.check.CheckedStore;
 import io.varve.tiering.check.ClusterStoreCheck;
+import io.varve.tiering.check.ClusterUploads;
 import io.varve.tiering.core.Tiering;
 import io.varve.tiering.core.TieringSettings;
 import io.varve.tiering.core.WithoutStore;
@@ -31,6 +33,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,7 +48,7 @@ public final class TieringFeature implements Feature {
     private static final int READ_AHEAD_BLOCKS = 8;
 
     /** The heap that a leader keeps for a tiered partition between its operations. */
-    private static final long PARTITION_BYTES = 1200;
+    private static final long PARTITION_BYTES = 1500;
 
     private final FeatureContext node;
     private final RemoteConfig config;
@@ -77,11 +80,13 @@ public final class TieringFeature implements Feature {
 
     @Override
     public List<ServiceDescriptor> peerServices() {
-        return List.of(StoreCheckServiceGrpc.getServiceDescriptor());
+        return List.of(StoreCheckServiceGrpc.getServiceDescriptor(), UploadServiceGrpc.getServiceDescriptor());
     }
 
     @Override
     public void start() {
+        node.serve(new ServiceBinder(UploadServiceGrpc.getServiceDescriptor(), node.calls())
+                .peer(UploadServiceGrpc.getUploadNowMethod(), uploads().local()::apply));
         StoreSettings settings = config.store();
         if (settings == null) {
             serveCheck(null);
@@ -107,6 +112,13 @@ public final class TieringFeature implements Feature {
     @Override
     public void serve(Broker broker) {
         readBudget = broker.data().budget(MemoryBudget.Kind.READ);
+    }
+
+    ClusterUploads uploads() {
+        return new ClusterUploads(
+                node.router(),
+                request -> CompletableFuture.completedFuture(request)
+                        .thenCompose(same -> running().tiering.uploadNow(same)));
     }
 
     boolean isConfigured() {

@@ -4,11 +4,10 @@ package io.varve.simulation.check;
 import io.varve.storage.LogId;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
 
 /**
  * What an idempotent producer sent is committed in the order of its sequences, without a gap, and no record twice. A
- * reset to the remote end forgets the batches below it (O5), so a producer may then begin at sequence 0 and repeat them.
+ * restored topic is a new one, so the batches that the restore has copied do not count (O18).
  */
 final class Idempotence extends Invariant {
     private record Progress(int epoch, int nextSequence, long lastOffset) {
@@ -56,7 +55,7 @@ final class Idempotence extends Invariant {
     }
 
     private void check(PartitionTruth partition, Prefix prefix, BatchSeen batch, Sending sending) {
-        long forgottenBelow = Objects.requireNonNull(partition.resets.floor(batch.baseOffset()));
+        long forgottenBelow = partition.restoredEnd;
         Progress last = prefix.byProducerId.getOrDefault(sending.producerId(), Progress.NONE);
         boolean continues = sending.producerEpoch() == last.epoch && sending.baseSequence() == last.nextSequence;
         boolean mayBegin = sending.producerEpoch() > last.epoch || last.lastOffset < forgottenBelow;

@@ -53,8 +53,11 @@ final class PartitionTruth {
     /** Up to where a leader ever dropped records. */
     long decidedStart;
 
-    /** The remote ends to which leaders have reset their logs (O5), and 0. A producer state was empty at each. */
+    /** The remote ends to which leaders have reset their logs (O5), and 0. */
     final NavigableSet<Long> resets = new TreeSet<>(Set.of(0L));
+
+    /** The end of the records that a restore has copied, whose producers were those of another topic (O18). */
+    long restoredEnd;
 
     /** Whether its replicas really compact it, which only those of an observed log do. */
     boolean isCompacted;

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * What a replica remembers of producers is what a replay of its log gives; looked at when it begins to lead, and
  * every so often. An entry may be missing, or have begun again, only if P57 allowed its eviction.
  *
- * <p>The replay may begin at a reset to the remote end (O5) that is not above the replica's log start. Compaction
+ * <p>The replay begins after the restored records (O18), and a reset to the remote end closes its transactions (O5). Compaction
  * keeps only the last batch and marker of a producer (T19), so a compacted log must agree only on what those determine.
  */
 final class ProducerStateIsFunctionOfLog extends Invariant {
@@ -88,6 +88,10 @@ final class ProducerStateIsFunctionOfLog extends Invariant {
         if (kept == null) {
             return;
         }
+        if (awaitsMergedBatch(replica, view)) {
+            evidence.count("compacted producer states exempted", 1);
+            return;
+        }
         List<String> expected = new ArrayList<>();
         for (long from :
                 replica.partition.resets.headSet(view.logStartOffset(), true).descendingSet()) {
@@ -106,7 +110,7 @@ final class ProducerStateIsFunctionOfLog extends Invariant {
                 }
                 return;
             }
-            expected.add(replay.states + " from offset " + from);
+            expected.add(replay.states + " after a reset at offset " + from);
         }
         fail(
                 replica.id(),
@@ -114,9 +118,15 @@ final class ProducerStateIsFunctionOfLog extends Invariant {
                         + replica.log.endOffset() + " says " + String.join(", or ", expected));
     }
 
-    private @Nullable Replay replay(ReplicaMirror replica, long fromOffset) {
+    /** P41: an empty log has the state as of the leader's log start, but begins with the batch that compaction has merged across that offset. */
+    private static boolean awaitsMergedBatch(ReplicaMirror replica, ReplicaView view) {
+        long end = replica.log.endOffset();
+        return replica.partition.isCompacted && end == view.logStartOffset() && end < replica.partition.decidedStart;
+    }
+
+    private @Nullable Replay replay(ReplicaMirror replica, long resetOffset) {
         Replay replay = new Replay();
-        for (int i = replica.log.countBelow(fromOffset); i < replica.log.size(); i++) {
+        for (int i = replica.log.countBelow(replica.partition.restoredEnd); i < replica.log.size(); i++) {
             BatchSeen batch = replica.log.at(i);
             ByteBuffer bytes = evidence.userLogs.isObserved(replica.id())
                     ? evidence.userLogs.bytes(batch.batchId())
@@ -133,6 +143,9 @@ final class ProducerStateIsFunctionOfLog extends Invariant {
             long millis = firstAppendedMillis.getOrDefault(batch.batchId(), 0L);
             bytes.putLong(BatchHeader.BASE_OFFSET_AT, batch.baseOffset());
             replay.states.replay(bytes, 0, millis);
+            if (batch.endOffset() <= resetOffset) {
+                replay.states.forgetOpenTransactions();
+            }
             replay.firstSeenMillis.putIfAbsent(BatchHeader.producerId(bytes, 0), millis);
             if (replica.partition.isCompacted) {
                 replay.lastBatches.put(Origin.of(bytes), batch);

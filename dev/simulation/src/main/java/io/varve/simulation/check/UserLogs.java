@@ -8,6 +8,7 @@ import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.storage.LogId;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -15,10 +16,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows the contents of the users' topics to an observer, which then answers for the batches that no simulated producer sent. Without an observer
+ * Shows the contents of the users' topics to observers, which then answer for the batches that no simulated producer sent. Without an observer
  * it keeps nothing.
  */
 public final class UserLogs extends Invariant {
@@ -44,13 +46,24 @@ public final class UserLogs extends Invariant {
         void offsetsCut(String group, List<GroupRecord> remaining);
     }
 
+    /** Knows the log starts of a run with tiering, in which a replica's own start is only the local one. */
+    public interface Tiers {
+        /** Returns the highest log start that a manifest or a local log has stored. */
+        long startOffset(LogId id);
+
+        /** Returns the highest log start that trims and retention allow. */
+        long deletableOffset(LogId id);
+    }
+
     private record Place(LogId id, BatchSeen batch) {}
 
     private final Map<Long, ByteBuffer> bytes = new HashMap<>(); // by batch id
     private final Set<LogId> observed = new HashSet<>();
     private final Set<Place> appended = new HashSet<>();
-    private @Nullable Observer observer;
+    private final List<Observer> observers = new ArrayList<>();
     private boolean compacts;
+    private @Nullable Tiers tiers;
+    private ToLongFunction<LogId> sourceStarts = id -> 0;
 
     /** Tells all checks that a reset has given up committed batches. */
     Consumer<PartitionTruth> onLoss = partition -> {};
@@ -60,7 +73,25 @@ public final class UserLogs extends Invariant {
     }
 
     public void observe(Observer by) {
-        observer = by;
+        observers.add(by);
+    }
+
+    public void setTiers(Tiers known) {
+        tiers = known;
+    }
+
+    /** Returns null in a run without tiering. */
+    public @Nullable Tiers tiers() {
+        return tiers;
+    }
+
+    public void setSourceStarts(ToLongFunction<LogId> starts) {
+        sourceStarts = starts;
+    }
+
+    /** Returns the offset to which a link may have trimmed this partition (X12), or 0 if it was never a mirror. */
+    public long sourceStart(LogId id) {
+        return sourceStarts.applyAsLong(id);
     }
 
     /** Tells that the nodes compact the users' topics that are configured so. */
@@ -80,6 +111,11 @@ public final class UserLogs extends Invariant {
         partition.replica(node).remotePast = new ReplicaMirror.RemotePast(past, () -> reset(node, partition, past));
     }
 
+    /** A restore has copied the records below this offset (O18). */
+    public void restored(LogId id, long endOffset) {
+        evidence.partition(id).restoredEnd = endOffset;
+    }
+
     /** The remote records are committed again, unless another replica was elected meanwhile, which has yet to find them. */
     private void reset(int node, PartitionTruth partition, MirrorLog past) {
         partition.resets.add(past.endOffset());
@@ -88,12 +124,13 @@ public final class UserLogs extends Invariant {
             if (!partition.isHeldBy(past)) { // The observer has checked that a marker was lost.
                 partition.giveUpFrom(partition.committed.baseAt(past.commonWith(partition.committed)));
                 onLoss.accept(partition);
+                evidence.queues.reset(partition);
             }
             for (int i = partition.committed.size(); i < past.size(); i++) {
                 BatchSeen batch = past.at(i);
                 partition.committed.append(batch);
-                Objects.requireNonNull(observer)
-                        .committed(partition.id, batch, Objects.requireNonNull(bytes(batch.batchId())));
+                observers.forEach(observer ->
+                        observer.committed(partition.id, batch, Objects.requireNonNull(bytes(batch.batchId()))));
             }
         }
     }
@@ -120,7 +157,7 @@ public final class UserLogs extends Invariant {
 
     @Override
     void committed(MetadataImage now) {
-        if (observer != null) {
+        if (!observers.isEmpty()) {
             for (TopicImage topic : now.topics().all()) {
                 if (!topic.internal()) {
                     for (PartitionImage p : topic.partitions()) {
@@ -131,53 +168,51 @@ public final class UserLogs extends Invariant {
                     }
                 }
             }
-            observer.imageCommitted(now);
+            observers.forEach(observer -> observer.imageCommitted(now));
         }
     }
 
     @Override
     void appending(ReplicaMirror replica, BatchSeen batch) {
-        if (observer != null && isObserved(replica.id()) && appended.add(new Place(replica.id(), batch))) {
+        if (isObserved(replica.id()) && appended.add(new Place(replica.id(), batch))) {
             boolean isFromProducer = evidence.ledger.batch(batch.batchId()) != null;
-            observer.appended(replica.id(), batch, Objects.requireNonNull(bytes(batch.batchId())), isFromProducer);
+            observers.forEach(observer -> observer.appended(
+                    replica.id(), batch, Objects.requireNonNull(bytes(batch.batchId())), isFromProducer));
         }
     }
 
     @Override
     void advanced(ReplicaMirror leader, ReplicaView view, int fromIndex) {
-        for (int i = fromIndex;
-                observer != null && isObserved(leader.id()) && i < leader.partition.committed.size();
-                i++) {
+        for (int i = fromIndex; isObserved(leader.id()) && i < leader.partition.committed.size(); i++) {
             BatchSeen batch = leader.partition.committed.at(i);
-            observer.committed(leader.id(), batch, Objects.requireNonNull(bytes(batch.batchId())));
+            observers.forEach(
+                    observer -> observer.committed(leader.id(), batch, Objects.requireNonNull(bytes(batch.batchId()))));
         }
     }
 
     @Override
     void forgiven(PartitionTruth partition) {
-        if (observer != null && isObserved(partition.id)) {
-            observer.cut(partition.id, partition.committed.endOffset());
+        if (isObserved(partition.id)) {
+            observers.forEach(observer -> observer.cut(partition.id, partition.committed.endOffset()));
         }
     }
 
     @Override
     void groupCut(String group, List<GroupRecord> remaining) {
-        if (observer != null) {
-            observer.offsetsCut(group, remaining);
-        }
+        observers.forEach(observer -> observer.offsetsCut(group, remaining));
     }
 
     void startDecided(LogId id, long offset) {
-        if (observer != null && isObserved(id)) {
-            observer.startDecided(id, offset);
+        if (isObserved(id)) {
+            observers.forEach(observer -> observer.startDecided(id, offset));
         }
     }
 
     @Override
     void grouped(PartitionTruth partition, List<GroupRecord> records) {
         for (GroupRecord record : records) {
-            if (observer != null && record instanceof GroupRecord.Position position) {
-                observer.offsetCommitted(position);
+            if (record instanceof GroupRecord.Position position) {
+                observers.forEach(observer -> observer.offsetCommitted(position));
             }
         }
     }

@@ -19,7 +19,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -301,12 +300,6 @@ final class BucketChecks implements Bucket.Watcher {
             }
         });
         return keys;
-    }
-
-    /** A leader cannot tell an emptied prefix from a new one if tiering was enabled later (O4). */
-    boolean mayHide(String key) {
-        Backup backup = Objects.requireNonNull(backups.get(directoryOf(key)));
-        return backup.log().topic.isTieredSinceCreation() || !mayBeEmptyWithout(key);
     }
 
     private boolean mayBeEmptyWithout(String key) {

@@ -72,10 +72,10 @@ public final class StoreFaults {
         }
     }
 
-    /** Hides all objects of a partition whose topic has always been tiered. */
+    /** Hides all objects of a partition. */
     private void emptyPrefix(long untilNanos) {
         List<TierLog> logs = checks.liveLogs().stream()
-                .filter(log -> log.topic.isTieredSinceCreation() && checks.backup(log) != null)
+                .filter(log -> checks.backup(log) != null)
                 .toList();
         if (!logs.isEmpty()) {
             TierLog log = random.pick(logs);
@@ -87,7 +87,7 @@ public final class StoreFaults {
     private void hide(long untilNanos) {
         List<String> keys = checks.bucketChecks.referencedKeys(random.nextInt(3));
         String key = keys.isEmpty() ? null : random.pick(keys);
-        if (key != null && checks.bucketChecks.mayHide(key)) {
+        if (key != null) {
             checks.count("missing objects");
             hide(key, untilNanos);
         }

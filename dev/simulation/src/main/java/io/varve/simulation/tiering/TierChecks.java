@@ -15,6 +15,7 @@ import io.varve.replication.TierStatus;
 import io.varve.simulation.check.BatchId;
 import io.varve.simulation.check.BatchSeen;
 import io.varve.simulation.check.Checker;
+import io.varve.simulation.check.ScopedObserver;
 import io.varve.simulation.check.UserLogs;
 import io.varve.simulation.check.Violation;
 import io.varve.simulation.engine.FaultPlan;
@@ -22,6 +23,7 @@ import io.varve.simulation.engine.NodeClock;
 import io.varve.simulation.engine.Scheduler;
 import io.varve.simulation.engine.SimRandom;
 import io.varve.simulation.mirror.Batch;
+import io.varve.simulation.mirror.SourceClients;
 import io.varve.storage.LogId;
 import io.varve.tiering.format.Formats;
 import io.varve.tiering.format.Keys;
@@ -42,7 +44,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Owns the bucket, follows the committed logs and metadata, and checks I52 and L14. Its parts check I53 to I56. */
-public final class TierChecks implements UserLogs.Observer {
+public final class TierChecks implements UserLogs.Observer, UserLogs.Tiers {
     public static final UUID STORE_ID = new UUID(1, 1);
     public static final Duration DELETE_DELAY = Duration.ofSeconds(6);
 
@@ -66,6 +68,7 @@ public final class TierChecks implements UserLogs.Observer {
     private final Set<UUID> recovered = new HashSet<>();
     private MetadataImage image = MetadataImage.EMPTY;
     private List<TierLog> liveLogs = List.of();
+    private List<String> writtenTopics = List.of();
 
     public TierChecks(Checker checker, Clocks clocks, SimRandom random, FaultPlan plan) {
         this.checker = checker;
@@ -90,7 +93,9 @@ public final class TierChecks implements UserLogs.Observer {
         }
         this.faults = new StoreFaults(this, clocks.scheduler(), random, plan.shape());
         this.restores = new RestoreChecks(this, plan);
-        checker.userLogs().observe(this);
+        checker.userLogs()
+                .observe(new ScopedObserver(this, id -> true, group -> !SourceClients.GROUPS.contains(group)));
+        checker.userLogs().setTiers(this);
         checker.userLogs().expectCompaction();
     }
 
@@ -191,6 +196,27 @@ public final class TierChecks implements UserLogs.Observer {
         return liveLogs;
     }
 
+    /** Names the topics of {@link TierWriter}. The others belong to other scenarios. */
+    public void setWrittenTopics(List<String> names) {
+        writtenTopics = names;
+    }
+
+    List<TierLog> writtenLogs() {
+        return liveLogs.stream()
+                .filter(log -> writtenTopics.contains(log.topic.name()))
+                .toList();
+    }
+
+    @Override
+    public long startOffset(LogId id) {
+        return startOffset(log(id));
+    }
+
+    @Override
+    public long deletableOffset(LogId id) {
+        return deletableOffset(log(id));
+    }
+
     /** Returns the committed end offset. */
     public long endOffset(LogId id) {
         return log(id).history.endOffset();
@@ -208,9 +234,12 @@ public final class TierChecks implements UserLogs.Observer {
         List<TierLog> live = new ArrayList<>();
         for (TopicImage topic : now.topics().all()) {
             for (PartitionImage p : topic.internal() ? List.<PartitionImage>of() : topic.partitions()) {
-                TierLog log = logs.computeIfAbsent(new LogId(topic.id(), p.partition()), id -> new TierLog(id, topic));
+                TierLog log = logs.computeIfAbsent(
+                        new LogId(topic.id(), p.partition()),
+                        id -> new TierLog(id, topic, () -> checker.userLogs().sourceStart(id)));
                 boolean wasRestoring = log.topic.isRestoring();
                 log.topic = topic;
+                log.hadRetention |= !topic.mode().isMirror() || topic.isRestoring();
                 log.noteElection();
                 restores.topicSeen(topic);
                 if (!isHeld(topic)) {
@@ -345,6 +374,7 @@ public final class TierChecks implements UserLogs.Observer {
                     "resets its log to offset " + offset + " and gives up " + last + ", although it lacks no marker");
         }
         past.undecided().stream()
+                .filter(batch -> !log.topic.mode().isMirror() || log.topic.isRestoring()) // O20
                 .filter(batch -> batch.endOffset() > backup.startOffset() && isOutcomeChecked(log, batch))
                 .findFirst()
                 .ifPresent(batch ->
@@ -355,8 +385,14 @@ public final class TierChecks implements UserLogs.Observer {
             checker.userLogs().staged(batchId, batch.bytes());
             seen.add(new BatchSeen(batch.baseOffset(), batch.endOffset(), History.epochOf(batch), batchId));
         }
+        if (log.topic.isRestoring()) {
+            checker.userLogs().restored(id, offset);
+        }
         checker.userLogs().resetting(node, id, seen);
         count(log.topic.isRestoring() ? "resets by restores" : "resets after a loss");
+        if (!log.hadRetention) {
+            count("resets of mirrors");
+        }
     }
 
     @Override
@@ -374,7 +410,7 @@ public final class TierChecks implements UserLogs.Observer {
     /** Returns the partitions whose appends may not wait for the store, with their committed ends (I56). */
     public Map<LogId, Long> independentEnds() {
         Map<LogId, Long> ends = new TreeMap<>();
-        for (TierLog log : liveLogs) {
+        for (TierLog log : writtenLogs()) {
             int uncleanEpoch = log.topic.partitions().get(log.id.partition()).lastUncleanEpoch();
             Batch last = log.history.at(log.history.endOffset() - 1);
             boolean hasClaimed = uncleanEpoch == 0 || (last != null && History.epochOf(last) > uncleanEpoch); // O5
@@ -413,7 +449,7 @@ public final class TierChecks implements UserLogs.Observer {
             return log.hadRemedy ? "has a conflict despite the remedy" : "has a conflict that nothing explains";
         } else if (status == null || backup == null) {
             return "has no manifest, or no leader";
-        } else if (backup.endOffset() != log.history.endOffset()) {
+        } else if (backup.endOffset() < log.stableOffset() || backup.endOffset() > log.history.endOffset()) {
             return "has committed up to offset " + log.history.endOffset() + ", but its remote end is "
                     + backup.endOffset();
         }

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -58,13 +59,28 @@ final class TierLog {
     private final NavigableMap<Integer, History> abandoned = new TreeMap<>(); // by the epoch of the election
     private @Nullable History justAbandoned;
 
-    TierLog(LogId id, TopicImage topic) {
+    /** Whether it has ever been something other than a mirror, which has no retention of its own (O20). */
+    boolean hadRetention;
+
+    private final LongSupplier sourceStart;
+
+    TierLog(LogId id, TopicImage topic, LongSupplier sourceStart) {
+        this.sourceStart = sourceStart;
         this.id = id;
         this.topic = topic;
     }
 
     PartitionImage partition() {
         return topic.partitions().get(id.partition());
+    }
+
+    /** Returns the offset that uploads must reach. Only a paused mirror may keep a transaction open. */
+    long stableOffset() {
+        return history.undecided().stream()
+                .filter(batch -> topic.mode().pause().isPresent())
+                .mapToLong(Batch::baseOffset)
+                .min()
+                .orElse(history.endOffset());
     }
 
     boolean isCompacted() {
@@ -122,7 +138,8 @@ final class TierLog {
 
     /** Returns the offset below which trims and the total retention allow the deletion of these batches. */
     long expiredOffset(History of, long nowMillis) {
-        if (expiredBeforeHold >= 0 || isCompacted()) {
+        requestedTrim = Math.max(requestedTrim, sourceStart.getAsLong());
+        if (expiredBeforeHold >= 0 || isCompacted() || !hadRetention) {
             return Math.max(requestedTrim, expiredBeforeHold);
         }
         return expiredFrom(Math.max(startOffset, requestedTrim), of, nowMillis);

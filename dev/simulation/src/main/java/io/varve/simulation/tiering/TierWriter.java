@@ -71,7 +71,7 @@ public final class TierWriter {
 
     public void start() {
         scheduler.after(random.nextLong(isStopped ? 400 * MILLI : pauseNanos), "a writer acts", this::start);
-        List<TierLog> logs = checks.liveLogs();
+        List<TierLog> logs = checks.writtenLogs();
         if (isStopped) {
             logs.forEach(this::endTransactions);
         } else if (!logs.isEmpty()) {
@@ -164,7 +164,7 @@ public final class TierWriter {
 
     /** Trims a random partition, mostly by a little. */
     public void trim() {
-        List<TierLog> logs = checks.liveLogs();
+        List<TierLog> logs = checks.writtenLogs();
         TierLog log = logs.isEmpty() ? null : random.pick(logs);
         Partition leader = log == null ? null : replicas.leader(log.id);
         if (log == null || leader == null) {

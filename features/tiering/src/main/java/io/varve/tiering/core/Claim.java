@@ -8,12 +8,14 @@ import io.varve.proto.tiering.v1.ObjectEntry;
 import io.varve.replication.LocalLog;
 import io.varve.replication.RemoteLog;
 import io.varve.replication.WriteMode;
+import io.varve.replication.producer.ProducerStates;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.LogSettings;
 import io.varve.tiering.format.DataObjectWriter;
 import io.varve.tiering.format.Keys;
 import io.varve.tiering.store.ObjectStore;
 import io.varve.tiering.store.StoreException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -97,9 +99,16 @@ final class Claim {
             throw new CompletionException(cause);
         }
         long start = local.startOffset();
+        return start == 0
+                ? create(start, false)
+                : manifests.hasWitness().thenCompose(isWitnessed -> create(start, isWitnessed));
+    }
+
+    private CompletableFuture<Long> create(long start, boolean isWitnessed) {
         return manifests.isPrefixEmpty(null).thenCompose(isEmpty -> {
             // O6: in a topic that has always been tiered, the local start moves only after a claim.
-            boolean hadManifest = hasCommitted() || local.tiering().isSinceCreation();
+            boolean hadManifest =
+                    isWitnessed || hasCommitted() || local.tiering().isSinceCreation();
             boolean hasLostRecords = hadManifest && Math.max(0, decidedStart.getAsLong()) < start && !isCompacted();
             if (trimOffset < start && (!isEmpty || hasLostRecords)) { // O4
                 throw new Conflict(
@@ -141,6 +150,7 @@ final class Claim {
                 .thenCompose(difference -> {
                     if (difference.isEmpty()) {
                         return lacksMarker(manifest)
+                                .thenCompose(lacks -> lacks ? completedFuture(true) : lacksProducers(manifest))
                                 .thenCompose(lacks ->
                                         lacks ? takeOver(manifest.toBuilder()) : commit(manifest.toBuilder(), 0));
                     }
@@ -200,6 +210,17 @@ final class Claim {
                                 .anyMatch(spanning -> spanning.getProducerId() == open.producerId())));
     }
 
+    /** O5: whether an earlier reset to the remote end was interrupted before it had stored the producer state. */
+    private CompletableFuture<Boolean> lacksProducers(Manifest manifest) {
+        ProducerStates stored =
+                reconciles && local.startOffset() == local.endOffset() ? StoredProducers.of(manifest) : null;
+        return stored == null || stored.size() == 0
+                ? completedFuture(false)
+                : node.onLoop(local.producersAt(manifest.getEndOffset(), StoredProducers.BYTES_MAX))
+                        .handle((own, failure) ->
+                                failure != null || ProducerStates.decode(own).isEmpty());
+    }
+
     /** Says how the local log differs from the manifest from {@code from} on, or returns an empty string (O4). */
     private CompletableFuture<String> difference(Manifest manifest, long from) {
         long end = manifest.getEndOffset();
@@ -234,7 +255,11 @@ final class Claim {
                     manifest, local.leaderEpoch(), node.random.nextLong(), node.loop.nowMillis());
             markers = node.onLoop(node.store.put(Keys.object(manifests.prefix, object.entry()), object.bytes()));
         }
-        return markers.thenCompose(none -> manifests.commit(manifest)).thenApply(none -> manifest.getEndOffset());
+        ByteBuffer producers = StoredProducers.forReset(manifest, local.mode() == WriteMode.MIRROR);
+        return markers.thenCompose(none -> manifests.commit(manifest)).thenApply(none -> {
+            manifests.resetProducers.set(producers);
+            return manifest.getEndOffset();
+        });
     }
 
     private CompletableFuture<Long> commit(Manifest.Builder manifest, long start) {

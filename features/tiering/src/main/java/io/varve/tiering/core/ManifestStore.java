@@ -3,17 +3,21 @@ package io.varve.tiering.core;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import com.google.protobuf.ByteString;
 import io.varve.metadata.image.RemotePrefix;
 import io.varve.proto.tiering.v1.Manifest;
 import io.varve.proto.tiering.v1.ObjectEntry;
 import io.varve.replication.LocalLog;
+import io.varve.storage.LogException;
 import io.varve.tiering.format.Formats;
 import io.varve.tiering.format.Keys;
 import io.varve.tiering.store.StoreException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -23,10 +27,14 @@ final class ManifestStore {
     final LocalLog local;
     final String prefix;
 
+    /** The producer state of a takeover, until the partition takes it (O5). */
+    final AtomicReference<@Nullable ByteBuffer> resetProducers = new AtomicReference<>();
+
     private final Consumer<Manifest> onCommit;
     private @Nullable String version;
     private boolean isInDoubt = true;
     private boolean isClosed;
+    private boolean isWitnessed;
 
     ManifestStore(Tiering node, LocalLog local, Consumer<Manifest> onCommit) {
         this.node = node;
@@ -69,7 +77,7 @@ final class ManifestStore {
         isInDoubt = true;
         version = null;
         return node.onLoop(node.store.get(key())).thenApply(stored -> {
-            Manifest manifest = Formats.manifest(key(), stored.bytes());
+            Manifest manifest = Manifests.upgrade(Formats.manifest(key(), stored.bytes()));
             version = stored.version();
             return manifest;
         });
@@ -90,6 +98,46 @@ final class ManifestStore {
     /** Writes the pages that are due, and then the manifest. Its data objects must already be in the store (O2). */
     CompletableFuture<Void> commit(Manifest.Builder next) {
         requireOpen();
+        return local.settings().compaction().enabled()
+                ? write(next)
+                : witness().thenCompose(none -> addProducers(next)).thenCompose(none -> write(next));
+    }
+
+    /** O4: records outside the prefix that a manifest exists, before any record depends on it. Each leader repeats that, which also covers older backups. */
+    private CompletableFuture<Void> witness() {
+        if (isWitnessed || version == null || local.tiering().isSinceCreation()) {
+            return completedFuture(null);
+        }
+        return node.onLoop(node.store.put(witnessKey(), key().getBytes(StandardCharsets.UTF_8)))
+                .thenRun(() -> isWitnessed = true);
+    }
+
+    /** Returns whether a leader has recorded that the partition has a manifest. */
+    CompletableFuture<Boolean> hasWitness() {
+        return node.onLoop(node.store.get(witnessKey())).handle((stored, failure) -> {
+            if (failure != null && StoreException.of(failure).kind() != StoreException.Kind.NOT_FOUND) {
+                throw StoreException.of(failure);
+            }
+            return failure == null;
+        });
+    }
+
+    private String witnessKey() {
+        return Manifests.witnesses(prefix) + "witness";
+    }
+
+    /** O5: takes an unknown producer state from the local log. If that fails, the records are still committed, and the next commit tries again. */
+    private CompletableFuture<Void> addProducers(Manifest.Builder next) {
+        if (!next.getProducers().isEmpty()) {
+            return completedFuture(null);
+        }
+        return node.onLoop(local.producersAt(next.getEndOffset(), StoredProducers.BYTES_MAX))
+                .thenAccept(encoded -> next.setProducers(ByteString.copyFrom(encoded)))
+                .exceptionally(failure -> null);
+    }
+
+    private CompletableFuture<Void> write(Manifest.Builder next) {
+        requireOpen();
         int count = node.settings.pageEntries();
         int index = Manifests.nextPageIndex(next, count);
         if (index >= 0) {
@@ -97,9 +145,10 @@ final class ManifestStore {
                     next.getEntriesList().subList(index, index + count), local.leaderEpoch(), node.random.nextLong());
             Manifests.replace(next, index, count, List.of(page.entry()));
             return node.onLoop(node.store.put(Keys.object(prefix, page.entry()), page.bytes()))
-                    .thenCompose(none -> commit(next));
+                    .thenCompose(none -> write(next));
         }
         Manifest manifest = next.setSequence(next.getSequence() + 1)
+                .setExtendedSequence(next.getSequence())
                 .setLeaderEpoch(local.leaderEpoch())
                 .setCommittedAtMs(node.loop.nowMillis())
                 .build();
@@ -110,6 +159,24 @@ final class ManifestStore {
                     isInDoubt = false;
                     onCommit.accept(manifest);
                 });
+    }
+
+    /** Returns the sentence for a failure. One that is not expected is also thrown on the loop, which logs it as an error. */
+    String describe(Throwable cause) {
+        if (cause instanceof StoreException) {
+            return String.valueOf(cause.getMessage());
+        }
+        if (cause instanceof LogException log) {
+            return log.kind() == LogException.Kind.CLOSED || log.kind() == LogException.Kind.OUT_OF_RANGE
+                    ? ""
+                    : "the local log could not be read for an upload: " + log.getMessage();
+        }
+        if (!(cause instanceof CancellationException)) {
+            node.loop.post(() -> {
+                throw new IllegalStateException("partition " + local.name() + ": a remote operation failed", cause);
+            });
+        }
+        return "an operation on the remote store failed unexpectedly: " + cause;
     }
 
     /** Returns the data objects of a page. */

@@ -20,6 +20,11 @@ public final class Manifests {
 
     private Manifests() {}
 
+    /** Returns the directory of a topic's witnesses, or the start of a partition's key in it (O4). It is outside the prefix, so that it outlives an emptying. */
+    public static String witnesses(String prefix) {
+        return "claimed/" + prefix;
+    }
+
     /**
      * Appends a marker for each spanning transaction, of which there must be one, with the outcome that it had (O5). The caller must upload the
      * returned object before the manifest.
@@ -33,6 +38,7 @@ public final class Manifests {
                                 open.getProducerId(), (short) open.getProducerEpoch(), open.getCommitted(), 0)
                         .encode(nowMillis);
                 BatchHeader.assign(marker, 0, offset, leaderEpoch);
+                StoredProducers.replay(manifest, marker, offset + 1, nowMillis);
                 writer.add(
                         Unpooled.wrappedBuffer(marker),
                         open.getCommitted()
@@ -42,6 +48,28 @@ public final class Manifests {
             noteEpoch(manifest.clearSpanning(), leaderEpoch, manifest.getEndOffset());
             return append(manifest, writer, leaderEpoch, random, nowMillis);
         }
+    }
+
+    /**
+     * Returns the lowest offset at which the backup of a compacted log can be cut without losing a key's value. Where the manifest does not say, it
+     * is the remote end, at which every such backup is complete (O16).
+     */
+    public static long compactionBound(Manifest manifest) {
+        return isExtended(manifest) ? manifest.getCompactionBound() : manifest.getEndOffset();
+    }
+
+    /** Returns the manifest without the outdated fields that an older release or a restore has carried over. */
+    static Manifest upgrade(Manifest manifest) {
+        return isExtended(manifest)
+                ? manifest
+                : manifest.toBuilder()
+                        .setCompactionBound(compactionBound(manifest))
+                        .clearProducers()
+                        .build();
+    }
+
+    private static boolean isExtended(Manifest manifest) {
+        return manifest.getExtendedSequence() == manifest.getSequence();
     }
 
     /** Finishes the writer's object, and adds it to the manifest. */
@@ -86,6 +114,8 @@ public final class Manifests {
                 .clearEntries()
                 .clearEpochs()
                 .clearSpanning()
+                .clearCompactionBound()
+                .clearProducers()
                 .clearLastBatchCrc();
     }
 
@@ -135,8 +165,11 @@ public final class Manifests {
      * whether any or all of them have expired.
      */
     static Manifest summary(Manifest manifest) {
-        Manifest.Builder summary =
-                manifest.toBuilder().clearEntries().clearEpochs().clearSpanning();
+        Manifest.Builder summary = manifest.toBuilder()
+                .clearEntries()
+                .clearEpochs()
+                .clearSpanning()
+                .clearProducers();
         List<ObjectEntry> entries = manifest.getEntriesList();
         if (!entries.isEmpty()) {
             summary.addEntries(entries.get(0));

@@ -9,13 +9,12 @@ import io.varve.replication.LocalLog;
 import io.varve.replication.RemoteLog;
 import io.varve.replication.WriteMode;
 import io.varve.storage.EpochEntry;
-import io.varve.storage.LogException;
 import io.varve.storage.TimestampOffset;
 import io.varve.tiering.store.StoreException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -35,13 +34,14 @@ final class TierCore implements RemoteLog {
     private static final int DAMAGE_BACKOFFS = 20;
 
     private final Tiering node;
-    private final LocalLog local;
+    final LocalLog local;
     private final ManifestStore manifests;
     private final RemoteReads reads;
     private final boolean isCompacted;
     private final CompletableFuture<Long> reconciled = new CompletableFuture<>();
     private final List<Trim> trims = new ArrayList<>(0);
     private volatile Status status = Status.UNKNOWN; // volatile: written on the loop, read by the partition
+    private volatile UploadTimes uploadTimes = UploadTimes.NONE; // volatile: likewise
 
     private @Nullable Manifest summary;
     private List<EpochEntry> epochs = List.of();
@@ -54,6 +54,7 @@ final class TierCore implements RemoteLog {
     private Expiry expiry;
     private boolean isExpiryPending;
     private long uploadAtNanos;
+    private long requestedEnd;
     private @Nullable Sweep sweep;
     private long sweepUntilOffset = -1;
     private long fullSweepAtNanos;
@@ -94,6 +95,12 @@ final class TierCore implements RemoteLog {
         return local.name();
     }
 
+    /** O28: uploads the records below {@code endOffset} without waiting for the interval. */
+    void requestUpload(long endOffset) {
+        requestedEnd = Math.max(requestedEnd, Math.min(endOffset, local.endOffset()));
+        poll();
+    }
+
     // ---- RemoteLog
 
     @Override
@@ -104,6 +111,16 @@ final class TierCore implements RemoteLog {
     @Override
     public CompletableFuture<Long> reconcile() {
         return reconciled;
+    }
+
+    @Override
+    public @Nullable ByteBuffer takeProducers() {
+        return manifests.resetProducers.getAndSet(null);
+    }
+
+    @Override
+    public long uploadedBefore(long millis) {
+        return uploadTimes.endBefore(millis);
     }
 
     @Override
@@ -211,11 +228,14 @@ final class TierCore implements RemoteLog {
         long end = known.getEndOffset();
         boolean isIntervalDue = now - uploadAtNanos >= 0;
         return (isIntervalDue && (stableOffset > end || (isCompacted && Upload.isOutdated(known, local, node))))
+                || Math.min(stableOffset, requestedEnd) > end // O28
                 || Upload.hasFullObject(end, stableOffset, local, node); // O3
     }
 
     private boolean isSweepDue(long now) {
-        return now - sweepRetryAtNanos >= 0 && (sweep != null || sweepUntilOffset >= 0 || now - fullSweepAtNanos >= 0);
+        return local.pinnedOffset() == LocalLog.NOT_PINNED // O28
+                && now - sweepRetryAtNanos >= 0
+                && (sweep != null || sweepUntilOffset >= 0 || now - fullSweepAtNanos >= 0);
     }
 
     private boolean run(Tiering.Slots slots, Supplier<CompletableFuture<Void>> operation) {
@@ -299,7 +319,8 @@ final class TierCore implements RemoteLog {
         hasSweepsTurn = true;
         return manifests.load().thenCompose(draft -> {
             Manifests.advanceStart(draft, isCompacted ? local.startOffset() : decidedStart);
-            Upload upload = new Upload(manifests, draft, now - uploadAtNanos >= 0, () -> !trims.isEmpty());
+            boolean isRequested = requestedEnd > draft.getEndOffset();
+            Upload upload = new Upload(manifests, draft, now - uploadAtNanos >= 0, isRequested, () -> !trims.isEmpty());
             return upload.run()
                     .thenCompose(isReady -> {
                         if (!isReady) { // The log has changed, so the next tick decides again.
@@ -341,7 +362,7 @@ final class TierCore implements RemoteLog {
                 sweepRetryAtNanos = node.loop.nowNanos()
                         + node.settings.timers().backoffMax().toNanos()
                                 * (RemoteReads.isDamage(cause) ? DAMAGE_BACKOFFS : 1);
-                sweepError = describe(cause);
+                sweepError = manifests.describe(cause);
             } else if (current.isFinished()) {
                 sweepError = "";
             }
@@ -373,6 +394,7 @@ final class TierCore implements RemoteLog {
     private void remember(Manifest manifest) {
         summary = Manifests.summary(manifest);
         epochs = Manifests.epochs(manifest);
+        uploadTimes = new UploadTimes(manifest.getEntriesList(), local.startOffset());
         publish();
     }
 
@@ -409,29 +431,11 @@ final class TierCore implements RemoteLog {
             publish();
             return;
         } else {
-            error = describe(cause);
+            error = manifests.describe(cause);
         }
         publish();
         String why = error.isEmpty() ? String.valueOf(cause.getMessage()) : error;
         takeTrims(Long.MAX_VALUE).forEach(trim -> giveUp(trim, why));
-    }
-
-    /** Returns the sentence for a failure. One that is not expected is also thrown on the loop, which logs it as an error. */
-    private String describe(Throwable cause) {
-        if (cause instanceof StoreException) {
-            return String.valueOf(cause.getMessage());
-        }
-        if (cause instanceof LogException log) {
-            return log.kind() == LogException.Kind.CLOSED || log.kind() == LogException.Kind.OUT_OF_RANGE
-                    ? ""
-                    : "the local log could not be read for an upload: " + log.getMessage();
-        }
-        if (!(cause instanceof CancellationException)) {
-            node.loop.post(() -> {
-                throw new IllegalStateException("partition " + name() + ": a remote operation failed", cause);
-            });
-        }
-        return "an operation on the remote store failed unexpectedly: " + cause;
     }
 
     private void publish() {

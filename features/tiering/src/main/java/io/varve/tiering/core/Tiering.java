@@ -2,20 +2,29 @@
 package io.varve.tiering.core;
 
 import io.varve.loop.Loop;
+import io.varve.proto.Uuids;
+import io.varve.proto.internal.v1.UploadNowRequest;
+import io.varve.proto.internal.v1.UploadNowResponse;
+import io.varve.proto.internal.v1.UploadResult;
 import io.varve.replication.LocalLog;
 import io.varve.replication.RemoteLog;
+import io.varve.storage.LogId;
 import io.varve.tiering.format.ChunkPool;
 import io.varve.tiering.read.RemoteReader;
 import io.varve.tiering.store.ObjectStore;
 import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The tiered partitions that one node leads, and the limits that they share (O12). A partition holds a manifest only during an operation, and the
@@ -24,6 +33,7 @@ import java.util.random.RandomGenerator;
  */
 public final class Tiering implements RemoteLog.Opener {
     private static final int OPERATIONS_PER_KIND = 16;
+    private static final long UPLOAD_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     final Loop loop;
     final ObjectStore store;
@@ -77,9 +87,79 @@ public final class Tiering implements RemoteLog.Opener {
         return statuses;
     }
 
+    /** O28: starts the uploads, and completes when each has reached its target or is blocked, or when the wait has ended. It never fails. */
+    public CompletableFuture<UploadNowResponse> uploadNow(UploadNowRequest request) {
+        CompletableFuture<UploadNowResponse> done = new CompletableFuture<>();
+        List<LogId> ids = request.getTargetsList().stream()
+                .map(target -> new LogId(Uuids.fromBytes(target.getTopicId()), target.getPartition()))
+                .toList();
+        loop.post(() -> {
+            Map<LogId, TierCore> led = byId();
+            for (int i = 0; i < ids.size(); i++) {
+                TierCore core = led.get(ids.get(i));
+                if (core != null && request.getTargets(i).hasPinMs()) {
+                    core.local.pin(request.getTargets(i).getPinMs());
+                }
+            }
+            awaitUploads(request, ids, loop.nowNanos(), done);
+        });
+        return done;
+    }
+
+    private void awaitUploads(
+            UploadNowRequest request, List<LogId> ids, long beganNanos, CompletableFuture<UploadNowResponse> done) {
+        Map<LogId, TierCore> led = byId();
+        var response = UploadNowResponse.newBuilder();
+        for (int i = 0; i < ids.size(); i++) {
+            response.addResults(
+                    requestUpload(led.get(ids.get(i)), request.getTargets(i).getEndOffset()));
+        }
+        if (TimeUnit.NANOSECONDS.toMillis(loop.nowNanos() - beganNanos) >= request.getWaitMs()
+                || response.getResultsList().stream().allMatch(Tiering::isFinal)) {
+            done.complete(response.build());
+        } else {
+            loop.schedule(UPLOAD_POLL_NANOS, () -> awaitUploads(request, ids, beganNanos, done));
+        }
+    }
+
+    /** Whether a longer wait would not change the result. */
+    public static boolean isFinal(UploadResult result) {
+        return result.getProblem().isEmpty() || result.getBlocked();
+    }
+
+    private static UploadResult.Builder requestUpload(@Nullable TierCore core, long endOffset) {
+        var result = UploadResult.newBuilder().setEndOffset(-1);
+        if (core == null) {
+            return result.setProblem("it has no leader that answers");
+        }
+        core.requestUpload(endOffset);
+        RemoteLog.Status status = core.status();
+        result.setEndOffset(status.isClaimed() ? status.endOffset() : -1);
+        long stableOffset = core.local.stableOffset();
+        if (result.getEndOffset() >= endOffset) {
+            return result;
+        } else if (!status.conflict().isEmpty()) {
+            return result.setBlocked(true).setProblem(status.conflict());
+        } else if (core.local.tiering().isCopyDisabled()) {
+            return result.setBlocked(status.isClaimed()).setProblem("remote.log.copy.disable is set");
+        } else if (!status.storeError().isEmpty()) {
+            return result.setProblem(status.storeError());
+        }
+        return result.setProblem(
+                stableOffset >= 0 && stableOffset < endOffset
+                        ? "a transaction is open at offset " + stableOffset
+                        : "its upload has not finished");
+    }
+
     /** Returns the heap that uploads have reserved. */
     public long uploadBytes() {
         return uploadBytes;
+    }
+
+    private Map<LogId, TierCore> byId() {
+        Map<LogId, TierCore> led = new HashMap<>();
+        cores.forEach(core -> led.put(core.local.id(), core));
+        return led;
     }
 
     private List<TierCore> all() {

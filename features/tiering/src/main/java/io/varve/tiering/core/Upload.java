@@ -41,6 +41,7 @@ final class Upload {
     private final BooleanSupplier shouldYield;
     private final boolean isCompacted;
     private final boolean isIntervalDue;
+    private final boolean isRequested;
     private final boolean isFull;
     private final Map<Long, SpanningTransaction> spanning = new TreeMap<>();
 
@@ -54,9 +55,15 @@ final class Upload {
 
     /**
      * @param isIntervalDue whether the last object may be smaller than a full one
+     * @param isRequested likewise, but without replacing an outdated backup (O28)
      * @param shouldYield whether another operation waits, for which the upload should end early
      */
-    Upload(ManifestStore manifests, Manifest.Builder draft, boolean isIntervalDue, BooleanSupplier shouldYield) {
+    Upload(
+            ManifestStore manifests,
+            Manifest.Builder draft,
+            boolean isIntervalDue,
+            boolean isRequested,
+            BooleanSupplier shouldYield) {
         this.manifests = manifests;
         this.node = manifests.node;
         this.local = manifests.local;
@@ -64,6 +71,7 @@ final class Upload {
         this.shouldYield = shouldYield;
         this.isCompacted = local.settings().compaction().enabled();
         this.isIntervalDue = isIntervalDue;
+        this.isRequested = isRequested;
         this.horizon = local.tombstoneHorizon();
         this.isFull = isCompacted
                 && (horizon > draft.getEndOffset() // O16: the backup may have keys whose tombstones are gone.
@@ -123,7 +131,7 @@ final class Upload {
         }
         return objects < OBJECTS_PER_COMMIT
                 && (objects == 0 || !shouldYield.getAsBoolean())
-                && ((isIntervalDue && position < targetOffset)
+                && (((isIntervalDue || isRequested) && position < targetOffset)
                         || hasFullObject(position, local.stableOffset(), local, node));
     }
 
@@ -214,6 +222,7 @@ final class Upload {
             isSparse |= BatchHeader.recordCount(batches, at) <= BatchHeader.lastOffsetDelta(batches, at);
         }
         writer.add(Unpooled.wrappedBuffer(batches), block.aborted());
+        StoredProducers.replay(draft, batches, writer.endOffset(), node.loop.nowMillis()); // O5
         if (isCompacted) {
             checkCompaction(position, isSparse);
         }
@@ -253,6 +262,8 @@ final class Upload {
             long stableOffset = local.stableOffset();
             isAbandoned |= stableOffset < 0;
             targetOffset = Math.max(targetOffset, stableOffset);
+            draft.setCompactionBound(
+                    Math.max(draft.getCompactionBound(), Math.min(stableOffset, local.pinnedOffset())));
         }
     }
 }

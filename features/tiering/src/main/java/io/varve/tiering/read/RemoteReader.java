@@ -207,9 +207,14 @@ public final class RemoteReader implements AutoCloseable {
                 key,
                 false,
                 manifestReservedBytes,
-                () -> store.get(key)
-                        .thenApply(stored ->
-                                index(Formats.manifest(key, stored.bytes()), ENTRIES_FACTOR * stored.bytes().length)));
+                () -> store.get(key).thenApply(stored -> {
+                    Manifest read = Formats.manifest(key, stored.bytes());
+                    return index(
+                            read.toBuilder().clearProducers().build(),
+                            ENTRIES_FACTOR
+                                    * (stored.bytes().length
+                                            - read.getProducers().size()));
+                }));
         Function<Manifest, CompletableFuture<T>> checked = manifest -> {
             if (manifest.getEndOffset() < endOffset) {
                 throw new StoreException(

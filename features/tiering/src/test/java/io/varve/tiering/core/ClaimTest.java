@@ -8,9 +8,14 @@ import io.varve.record.TransactionMarker;
 import io.varve.replication.RemoteLog;
 import io.varve.replication.TierSettings;
 import io.varve.replication.WriteMode;
+import io.varve.replication.producer.ProducerStates;
+import io.varve.replication.producer.SequenceVerdict;
 import io.varve.storage.AbortedRange;
+import io.varve.tiering.format.Formats;
+import io.varve.tiering.format.Keys;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -124,6 +129,80 @@ class ClaimTest extends TieringFixture {
         next.tiering = new TierSettings(0, true, 1, 1, false);
         assertConflict(next, "is missing from the remote store");
         assertThat(store.objects()).isEmpty();
+    }
+
+    @Test
+    void shouldNoticeAnEmptiedPrefixOfATopicThatWasTieredLate() {
+        first.start = 2;
+        FakeLog next = uploaded(first).successor(8);
+        store.objects().keySet().removeIf(key -> Keys.parseTopic(key) != null);
+        next.start = 8;
+
+        assertConflict(next, "is missing from the remote store");
+    }
+
+    @Test
+    void shouldRecognizeRetriesAfterAResetEvenOfBatchesThatWereNeverUploaded() {
+        first.appendIdempotent(5, 0);
+        first.appendIdempotent(6, 0);
+        first.start = 9;
+
+        ProducerStates states = producersAfterReset(uploaded(first).successor(9));
+
+        assertThat(states.check(5, (short) 0, 0, 1)).isEqualTo(new SequenceVerdict.Duplicate(8, 9));
+        assertThat(states.check(6, (short) 0, 0, 1)).isEqualTo(new SequenceVerdict.Duplicate(9, 10));
+    }
+
+    @Test
+    void shouldRepeatAResetThatDidNotStoreItsProducers() {
+        first.appendIdempotent(5, 0);
+        FakeLog next = uploaded(first).successor(9);
+        next.start = 9;
+        next.knowsProducers = false;
+
+        assertThat(producersAfterReset(next).producerIds()).containsExactly(5);
+    }
+
+    @Test
+    void shouldDistrustProducersThatAnOlderReleaseOrARestoreHasCarriedOver() {
+        first.appendIdempotent(5, 0);
+        uploaded(first);
+        byte[] carried = Formats.encode(manifest().toBuilder().setSequence(100).build());
+
+        store.objects().put(MANIFEST, carried);
+        assertThat(producersAfterReset(first.successor(3)).size()).isZero();
+
+        store.objects().put(MANIFEST, carried);
+        assertThat(producersAfterReset(uploaded(first.successor(9)).successor(3))
+                        .producerIds())
+                .as("a complete log repairs it")
+                .containsExactly(5);
+    }
+
+    @Test
+    void shouldStoreOnlyTheNewestProducers() {
+        for (int id = 0; id < 5000; id++) {
+            first.appendIdempotent(id, 0);
+        }
+        first.start = first.endOffset() - 4;
+
+        ProducerStates states = producersAfterReset(uploaded(first).successor(first.start));
+
+        assertThat(manifest().getProducers().size()).isLessThanOrEqualTo(StoredProducers.BYTES_MAX);
+        assertThat(states.highestEvictedId()).isEqualTo(4999 - states.size());
+    }
+
+    @Test
+    void shouldKeepTheTransactionsOfAMirrorOpenAcrossAReset() {
+        first.mode = WriteMode.MIRROR;
+        uploadSpanningTransactions();
+
+        assertThat(producersAfterReset(first.successor(3)).openTransactions()).hasSize(2);
+    }
+
+    private ProducerStates producersAfterReset(FakeLog log) {
+        return ProducerStates.decode(
+                Objects.requireNonNull(open(withoutLease(log), true).takeProducers()));
     }
 
     @Test

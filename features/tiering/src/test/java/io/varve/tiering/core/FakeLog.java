@@ -11,6 +11,7 @@ import io.varve.replication.OpenTransactions;
 import io.varve.replication.RemoteLog;
 import io.varve.replication.TierSettings;
 import io.varve.replication.WriteMode;
+import io.varve.replication.producer.ProducerStates;
 import io.varve.storage.AbortedRange;
 import io.varve.storage.CompactionSettings;
 import io.varve.storage.EpochEntry;
@@ -46,6 +47,8 @@ final class FakeLog implements LocalLog {
     long compactedEnd;
     long overestimateBytes;
     int unreleasedBlocks;
+    long pinned = NOT_PINNED;
+    boolean knowsProducers = true;
 
     FakeLog(int partition, int epoch) {
         this.partition = partition;
@@ -83,6 +86,12 @@ final class FakeLog implements LocalLog {
             add(batch(timestampMillis, batches.size()));
         }
         return this;
+    }
+
+    void appendIdempotent(long producerId, int sequence) {
+        ByteBuffer batch = batch(1, batches.size());
+        BatchHeader.setProducer(batch, 0, producerId, (short) 0, sequence, false);
+        add(batch);
     }
 
     void appendTransactional(long producerId) {
@@ -233,6 +242,23 @@ final class FakeLog implements LocalLog {
             }
         }
         return CompletableFuture.completedFuture(List.copyOf(open.values()));
+    }
+
+    @Override
+    public CompletableFuture<ByteBuffer> producersAt(long endOffset, int bytesMax) {
+        ProducerStates states = new ProducerStates();
+        batches.stream().limit(knowsProducers ? endOffset : 0).forEach(batch -> states.replay(batch, 0, 1));
+        return CompletableFuture.completedFuture(states.encodeForReset(endOffset, bytesMax));
+    }
+
+    @Override
+    public void pin(int millis) {
+        pinned = millis == 0 ? NOT_PINNED : Math.min(pinned, stableOffset());
+    }
+
+    @Override
+    public long pinnedOffset() {
+        return pinned;
     }
 
     @Override

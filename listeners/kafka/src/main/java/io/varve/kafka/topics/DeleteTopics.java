@@ -84,6 +84,8 @@ public record DeleteTopics(Broker broker) implements Handler<DeleteTopicsRequest
     private static DeletableTopicResult result(MetadataImage before, DeleteTopicResult result) {
         DeletableTopicResult answer = new DeletableTopicResult().setName(result.getName());
         before.topic(result.getName()).ifPresent(topic -> answer.setTopicId(Ids.kafka(topic.id())));
-        return answer.setErrorCode(Codes.code(result.getError())).setErrorMessage(Codes.message(result.getError()));
+        return answer.setErrorCode(Codes.code(result.getError()))
+                .setErrorMessage(
+                        result.getWarning().isEmpty() ? Codes.message(result.getError()) : result.getWarning());
     }
 }
