@@ -19,6 +19,7 @@ import io.varve.broker.queue.admin.QueueAdmin;
 import io.varve.broker.security.AccessControl;
 import io.varve.broker.security.Authentication;
 import io.varve.broker.security.Caller;
+import io.varve.broker.state.ClusterState;
 import io.varve.broker.transaction.TransactionOperations;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.progress.ProgressView;
@@ -42,6 +43,7 @@ public record Broker(
         TransactionOperations transactions,
         QueueOperations queues,
         MqttAdmin mqtt,
+        ClusterState state,
         Diagnostics diagnostics) {
 
     /** Assembles the control side around the data plane. Closing {@link #watchers} stops the one thread that this starts. */
@@ -56,6 +58,7 @@ public record Broker(
             TransactionOperations transactions,
             NodeQueues queues,
             MqttAdmin mqtt,
+            ClusterState state,
             TaskWatch tasks) {
         var groups = new GroupOperations(
                 localGroups, offsetsTopic, data.router(), partitions, data.queries(), context.calls());
@@ -80,6 +83,7 @@ public record Broker(
                 transactions,
                 new QueueOperations(queues, queueAdmin),
                 mqtt,
+                state,
                 new Diagnostics(context, groups, transactions, queueAdmin, mqtt, access, data.queries()));
     }
 

@@ -13,6 +13,8 @@ import io.varve.node.feature.mqtt.MqttFeature;
 import io.varve.node.feature.mqtt.MqttKeys;
 import io.varve.node.feature.queues.QueuesFeature;
 import io.varve.node.feature.schemas.SchemasFeature;
+import io.varve.node.feature.state.StateConfig;
+import io.varve.node.feature.state.StateFeature;
 import io.varve.node.feature.tiering.BackupFeature;
 import io.varve.node.feature.tiering.RemoteKeys;
 import io.varve.node.feature.tiering.TieringFeature;
@@ -27,6 +29,7 @@ public final class Features {
     /** The settings of the features, in the order of the reference. */
     public static final List<FeatureSettings> SETTINGS = List.of(
             RemoteKeys.SETTINGS,
+            StateConfig.SETTINGS,
             GroupsFeature.SETTINGS,
             TransactionsFeature.SETTINGS,
             MqttKeys.SETTINGS,
@@ -53,14 +56,15 @@ public final class Features {
         this.all = Stream.<Feature>concat(
                         Stream.of(
                                 new BatchLimitFeature(node),
+                                new StateFeature(node),
                                 groups,
                                 transactions,
                                 queues,
                                 mqtt,
+                                schemas, // C1: every kind of state exists before links and backups begin.
                                 new MirrorFeature(node),
                                 tiering,
-                                new BackupFeature(node, tiering),
-                                schemas),
+                                new BackupFeature(node, tiering)),
                         further.stream().map(create -> create.apply(node)))
                 .toList();
         this.withTopics = all.stream()

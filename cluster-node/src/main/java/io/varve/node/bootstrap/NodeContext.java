@@ -7,12 +7,14 @@ import io.varve.broker.data.AppendGate;
 import io.varve.broker.data.PartitionWriter;
 import io.varve.broker.peer.LeaderRouter;
 import io.varve.broker.security.AuditLog;
+import io.varve.broker.state.ClusterState;
 import io.varve.loop.Loop;
 import io.varve.memory.StateMemory;
 import io.varve.metadata.Controller;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.feature.FeatureContext;
+import io.varve.node.feature.state.StateConfig;
 import io.varve.node.health.NodeHealth;
 import io.varve.node.metrics.NodeMetrics;
 import io.varve.node.partition.HostedPartition;
@@ -45,6 +47,7 @@ final class NodeContext implements FeatureContext {
     private final NodeHealth health;
     private final GrpcPeerCalls peers;
     private final LeaderRouter router;
+    private final ClusterState state;
     private volatile @Nullable PartitionTable table; // volatile: set at the start, read by loops
 
     NodeContext(CoreSteps base, AppendGate disk, NodeMetrics metrics, NodeHealth health) {
@@ -61,6 +64,10 @@ final class NodeContext implements FeatureContext {
         this.peers =
                 new GrpcPeerCalls(base.nodeId(), node -> base.peers().channels().channel(node, PeerChannels.Use.CALLS));
         this.router = new LeaderRouter(peers, base::image);
+        this.state = new ClusterState(
+                () -> base.data().directory().identity().clusterId().toString(),
+                System::currentTimeMillis,
+                base.config().feature(StateConfig.class).key());
         this.producerIds = new ProducerIdBlocks(() -> {
             BrokerRef self = base.registration().broker();
             return base.controller().controller().allocateProducerIds(self.nodeId(), self.brokerEpoch());
@@ -115,6 +122,11 @@ final class NodeContext implements FeatureContext {
     @Override
     public void servePublic(BindableService service) {
         publicServices.add(service);
+    }
+
+    @Override
+    public ClusterState state() {
+        return state;
     }
 
     @Override

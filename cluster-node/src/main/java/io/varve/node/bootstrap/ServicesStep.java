@@ -107,6 +107,7 @@ final class ServicesStep implements NodeStep {
                 features.transactions.operations(),
                 features.queues.connect(data, lookup),
                 features.mqtt.admin(context, data),
+                node.state(),
                 base.threads().tasks());
         broker = assembled;
         changes.listen(assembled::imageChanged);

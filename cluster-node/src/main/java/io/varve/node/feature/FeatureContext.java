@@ -9,6 +9,7 @@ import io.varve.broker.data.PartitionCoordinatorLog;
 import io.varve.broker.data.PartitionWriter;
 import io.varve.broker.peer.LeaderRouter;
 import io.varve.broker.security.AuditLog;
+import io.varve.broker.state.ClusterState;
 import io.varve.coordinator.Coordinator;
 import io.varve.coordinator.CoordinatorLog;
 import io.varve.coordinator.CoordinatorTopic;
@@ -70,6 +71,9 @@ public interface FeatureContext {
 
     /** Serves a service to gRPC clients and the console. Call it in {@link Feature#serve} at the latest. Each operation authorizes its caller. */
     void servePublic(BindableService service);
+
+    /** Returns the kinds of state that backups and links copy. A feature adds its own in {@link Feature#serve} (C1). */
+    ClusterState state();
 
     PartitionWriter writer();
 

@@ -6,6 +6,7 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.AuditLog;
 import io.varve.broker.security.Caller;
 import io.varve.broker.security.ClientText;
+import io.varve.broker.state.SchemaIds;
 import io.varve.proto.v1.AlterSchemaConfigRequest;
 import io.varve.proto.v1.DeleteSchemasRequest;
 import io.varve.proto.v1.Outcome;
@@ -75,7 +76,7 @@ public final class Changes {
                 throw doubt;
             }
             String summary = change.summary();
-            return (log.topic() == null ? topics.createDefault() : CompletableFuture.<Void>completedFuture(null))
+            return (log.topic() == null ? topics.createDefault() : topics.adoptCopy())
                     .thenCompose(created -> log.atLeader(
                             TopicChoice.requireOwned(log.topic()),
                             request,
@@ -97,9 +98,9 @@ public final class Changes {
                 .thenApply(responseType::cast);
     }
 
-    private static Change<?> decide(RegistryState state, SchemaParser parser, Message request) {
+    private Change<?> decide(RegistryState state, SchemaParser parser, Message request) {
         if (request instanceof RegisterSchemaRequest registration) {
-            return Registration.decide(state, parser, registration);
+            return Registration.decide(state.withIdsUsed(topics.floor()), parser, registration); // R12
         }
         return request instanceof DeleteSchemasRequest deletion
                 ? Deletion.decide(state, deletion)
@@ -142,7 +143,7 @@ public final class Changes {
                                 .thenCompose(owned -> requests.admit(request, caller.timeLeft(), tail::barrier)));
     }
 
-    private static Change<Integer> skipIds(LogTail.Copy copy, SetSchemaTopicRequest request) {
+    private Change<Integer> skipIds(LogTail.Copy copy, SetSchemaTopicRequest request) {
         if (copy.topic() == null || !copy.topic().name().equals(request.getTopic())) {
             throw SchemaError.NOT_PERMITTED.exception(
                     "the schema registry's topic was changed during the adoption", "repeat the command");
@@ -153,6 +154,6 @@ public final class Changes {
                     "topic " + request.getTopic() + " is followed, but was not adopted, because " + findings.get(0),
                     "`varve schema status` lists the findings; accept them with --force");
         }
-        return Registration.skipIds(copy.state());
+        return Registration.skipIds(copy.state().withIdsUsed(topics.floor() - SchemaIds.MARGIN));
     }
 }

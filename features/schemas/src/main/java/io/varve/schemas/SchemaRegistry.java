@@ -11,6 +11,7 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.schema.SchemaIds;
 import io.varve.broker.security.AuditLog;
 import io.varve.broker.security.Caller;
+import io.varve.broker.state.StateKind;
 import io.varve.proto.v1.AlterSchemaConfigRequest;
 import io.varve.proto.v1.AlterSchemaConfigResponse;
 import io.varve.proto.v1.CheckSchemaRequest;
@@ -81,6 +82,7 @@ public final class SchemaRegistry implements SchemaOperations, SchemaIds, AutoCl
     private final TopicChoice topics;
     private final Requests requests;
     private final Changes changes;
+    private final StateKind state;
 
     /** @param calls replays the topic's records */
     public SchemaRegistry(RegistryLog log, TopicChoice topics, RegistryMemory memory, AuditLog audit, Executor calls) {
@@ -89,6 +91,11 @@ public final class SchemaRegistry implements SchemaOperations, SchemaIds, AutoCl
         this.topics = topics;
         this.requests = new Requests(tail, memory.limitBytes() / 4);
         this.changes = new Changes(log, tail, memory, requests, topics, audit);
+        this.state = new RegistryCopy(tail, topics, audit);
+    }
+
+    public StateKind state() {
+        return state;
     }
 
     public LogTail tail() {

@@ -3,9 +3,13 @@ package io.varve.schemas;
 
 import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.security.ClientText;
+import io.varve.broker.state.SchemaIds;
 import io.varve.metadata.Controller;
 import io.varve.metadata.NewTopicSpec;
+import io.varve.metadata.command.CommandBody.AlterEntityConfigs;
 import io.varve.metadata.image.CommandResult;
+import io.varve.metadata.image.EntityType;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.SchemaTopic;
@@ -33,6 +37,9 @@ import org.jspecify.annotations.Nullable;
 public final class TopicChoice {
     private static final String DEFAULT_NAME = "_schemas";
 
+    /** The CLUSTER entity and key with the id of a topic to own once it is writable, or {@code none} if the source had no registry (R13). */
+    private static final String COPIED = "copied-registry";
+
     private final Supplier<MetadataImage> image;
     private final Controller controller;
     private final int voters;
@@ -59,12 +66,89 @@ public final class TopicChoice {
                     "serve it read-only with `varve schema follow " + DEFAULT_NAME
                             + "`, or take it over with `varve schema adopt " + DEFAULT_NAME + "`");
         }
-        if (!now.links().isEmpty() || now.topics().all().stream().anyMatch(TopicChoice::suggestsOlderIds)) {
+        if (!isKnownEmpty(now) || isStandby()) {
             throw SchemaError.TOPIC_NOT_CHOSEN.exception(
                     "the schema registry has no topic, and new ids could collide with those of an earlier, mirrored or restored one",
                     "choose that registry's topic with `varve schema adopt TOPIC`, or start an empty registry with `varve schema adopt "
                             + DEFAULT_NAME + " --create`");
         }
+    }
+
+    private static boolean isKnownEmpty(MetadataImage now) {
+        return SchemaConfigs.NONE.equals(copied(now))
+                || (now.links().isEmpty() && now.topics().all().stream().noneMatch(TopicChoice::suggestsOlderIds));
+    }
+
+    boolean isStandby() {
+        return image.get().topics().all().stream()
+                .anyMatch(topic -> !topic.mode().link().isEmpty());
+    }
+
+    int floor() {
+        return SchemaIds.floor(image.get());
+    }
+
+    CompletableFuture<Void> raiseFloor(int highestId) {
+        return SchemaIds.raise(controller, image.get(), highestId);
+    }
+
+    /** Returns the role and the name of the topic, or {@code none}. It is empty if an operator must choose. */
+    Optional<String> choice() {
+        MetadataImage now = image.get();
+        TopicImage topic = SchemaTopic.find(now);
+        if (topic == null) {
+            return isKnownEmpty(now) ? Optional.of(SchemaConfigs.NONE) : Optional.empty();
+        }
+        boolean owns = SchemaTopic.isOwned(topic) || topic.id().toString().equals(copied(now));
+        return Optional.of((owns ? SchemaConfigs.OWN : SchemaConfigs.FOLLOW) + " " + topic.name());
+    }
+
+    /** Applies another cluster's {@link #choice}, but only to a topic that the link or a restore has copied (C3). */
+    CompletableFuture<Void> copy(String choice, String link) {
+        MetadataImage now = image.get();
+        if (choice.equals(SchemaConfigs.NONE)) {
+            if (SchemaTopic.find(now) != null) {
+                throw SchemaError.NOT_PERMITTED.exception(
+                        "this cluster keeps its registry, although the source has none", "");
+            }
+            return setCopied(Optional.of(choice));
+        }
+        String name = choice.substring(choice.indexOf(' ') + 1);
+        TopicImage topic = now.topic(name)
+                .filter(found -> link.isEmpty()
+                        ? TieringConfigs.isHeld(found)
+                        : found.mode().isMirrorOf(link))
+                .orElseThrow(() -> SchemaError.NOT_PERMITTED.exception(
+                        "topic " + ClientText.escaped(name, 300)
+                                + " was not copied; choose the registry's topic with `varve schema adopt`",
+                        ""));
+        return alter(name, Map.of(TopicConfigCatalog.SCHEMA_REGISTRY, SchemaConfigs.FOLLOW))
+                .thenCompose(followed -> setCopied(
+                        choice.startsWith(SchemaConfigs.OWN)
+                                ? Optional.of(topic.id().toString())
+                                : Optional.empty()))
+                .thenCompose(stored -> adoptCopy());
+    }
+
+    /** Owns a copied topic once it is writable (R13). The floor already skips the ids that it may lack. */
+    public CompletableFuture<Void> adoptCopy() {
+        MetadataImage now = image.get();
+        TopicImage topic = SchemaTopic.find(now);
+        if (topic == null || !topic.mode().isWritable() || copied(now) == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return topic.id().toString().equals(copied(now))
+                ? own(topic.name()).thenCompose(owned -> setCopied(Optional.empty()))
+                : setCopied(Optional.empty());
+    }
+
+    private static @Nullable String copied(MetadataImage now) {
+        return now.entityConfigs().of(EntityType.CLUSTER, COPIED).get(COPIED);
+    }
+
+    private CompletableFuture<Void> setCopied(Optional<String> value) {
+        return controller.alterEntityConfigs(
+                new AlterEntityConfigs(EntityType.CLUSTER, COPIED, false, new TreeMap<>(Map.of(COPIED, value))));
     }
 
     /** Whether the topic was restored, or has been released by the registry. */

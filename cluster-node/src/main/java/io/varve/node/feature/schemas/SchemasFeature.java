@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** The schema registry. Its topic is an ordinary one, which every node replays, so it has no coordinator. */
@@ -43,6 +44,8 @@ public final class SchemasFeature implements Feature {
     private volatile @Nullable SchemaRegistry
             registry; // volatile: set at the start and cleared at the stop, read by the timer
 
+    private CompletableFuture<Void> adoption = CompletableFuture.completedFuture(null); // confined to the timer
+
     public SchemasFeature(FeatureContext node) {
         this.node = node;
     }
@@ -60,13 +63,14 @@ public final class SchemasFeature implements Feature {
     @Override
     public void serve(Broker broker) {
         Controller controller = node.controller();
+        var topics = new TopicChoice(
+                node::image,
+                controller,
+                node.config().quorum().voters().size(),
+                node.config().memory().baseBatchBytes());
         var started = new SchemaRegistry(
                 new BrokerLog(broker.data(), controller, node::hasLease),
-                new TopicChoice(
-                        node::image,
-                        controller,
-                        node.config().quorum().voters().size(),
-                        node.config().memory().baseBatchBytes()),
+                topics,
                 new RegistryMemory(node.memory(), limitBytes),
                 node.audit(),
                 node.calls());
@@ -86,6 +90,12 @@ public final class SchemasFeature implements Feature {
                         request -> changes.forwarded(request, AlterSchemaConfigResponse.class)));
         node.metrics().collect(new SchemaMetrics(started.tail(), limitBytes));
         node.every("following the schema registry", REFRESH, this::refresh);
+        node.state().add(started.state());
+        node.every("adopting a copied schema registry", REFRESH, () -> {
+            if (node.isActiveController() && adoption.isDone()) {
+                adoption = topics.adoptCopy(); // After a failure, the next change of the registry reports the cause.
+            }
+        });
     }
 
     private ServiceBinder publicService(SchemaOperations schemas) {

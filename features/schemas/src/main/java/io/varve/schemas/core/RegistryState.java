@@ -38,6 +38,11 @@ public record RegistryState(
             .setMode(SchemaMode.SCHEMA_MODE_READWRITE)
             .build();
 
+    /** Returns the state on which to decide a change that must not issue an id up to this one (R12). */
+    public RegistryState withIdsUsed(int highest) {
+        return new RegistryState(versions, configs, foreignKeys, skipped, Math.max(maxId, highest), mapBytes);
+    }
+
     public long heapBytes() {
         return versions.heapBytes() + mapBytes;
     }

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.feature.state;
+
+import io.varve.broker.Broker;
+import io.varve.broker.state.AccessState;
+import io.varve.broker.state.ConfigState;
+import io.varve.node.feature.Feature;
+import io.varve.node.feature.FeatureContext;
+
+/** Offers users, ACLs and configs to backups and links. */
+public record StateFeature(FeatureContext node) implements Feature {
+    @Override
+    public String name() {
+        return "cluster state";
+    }
+
+    @Override
+    public void serve(Broker broker) {
+        node.state().add(new ConfigState(broker, node.controller(), node.audit(), node.calls()));
+        node.state().add(new AccessState(node::image, node.controller(), node.audit(), node.calls()));
+    }
+
+    @Override
+    public void stop() {}
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.schemas;
+
+import com.google.protobuf.ByteString;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.security.AuditLog;
+import io.varve.broker.security.Caller;
+import io.varve.broker.state.SchemaIds;
+import io.varve.broker.state.StateKind;
+import io.varve.proto.state.v1.StateEntry;
+import io.varve.proto.state.v1.StatePage;
+import io.varve.proto.v1.Outcome;
+import io.varve.schemas.log.LogTail;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** What a copy of the cluster needs besides the registry's records: its highest id (R12) and its topic (R13). <i>Thread-safe.</i> */
+record RegistryCopy(LogTail tail, TopicChoice topics, AuditLog audit) implements StateKind {
+    /** Its value is the role and the name, such as {@code own _schemas}, or {@code none}. */
+    private static final String TOPIC = "schema registry topic";
+
+    @Override
+    public String name() {
+        return SchemaIds.KIND;
+    }
+
+    @Override
+    public Stage stage() {
+        return Stage.AFTER_RECORDS;
+    }
+
+    @Override
+    public CompletableFuture<StatePage> read(ByteString cursor) {
+        return tail.barrier().thenApply(copy -> {
+            // A standby omits the margin. Otherwise two clusters that mirror each other would raise their floors
+            // forever.
+            int floor = topics.floor() - (topics.isStandby() ? SchemaIds.MARGIN : 0);
+            var page = StatePage.newBuilder()
+                    .addEntries(entry(
+                            SchemaIds.KEY,
+                            Integer.toString(Math.max(floor, copy.state().maxId()))));
+            topics.choice().ifPresent(choice -> page.addEntries(entry(TOPIC, choice)));
+            return page.build();
+        });
+    }
+
+    private static StateEntry entry(String key, String value) {
+        return StateEntry.newBuilder()
+                .setKey(key)
+                .setValue(ByteString.copyFromUtf8(value))
+                .build();
+    }
+
+    @Override
+    public CompletableFuture<Map<String, String>> put(List<StateEntry> entries, String link) {
+        boolean raises = entries.stream().anyMatch(entry -> entry.getKey().equals(SchemaIds.KEY))
+                && (link.isEmpty() || topics.isStandby());
+        return (raises ? topics.raiseFloor(SchemaIds.highest(entries)) : CompletableFuture.<Void>completedFuture(null))
+                .thenCompose(raised -> entries.stream()
+                        .filter(entry -> entry.getKey().equals(TOPIC))
+                        .findFirst()
+                        .map(entry -> choose(entry.getValue().toStringUtf8(), link))
+                        .orElseGet(() -> CompletableFuture.completedFuture(Map.of())));
+    }
+
+    private CompletableFuture<Map<String, String>> choose(String choice, String link) {
+        if (topics.choice().equals(Optional.of(choice))) {
+            return CompletableFuture.completedFuture(Map.of());
+        }
+        return CompletableFuture.completedFuture(choice)
+                .thenCompose(wanted -> topics.copy(wanted, link))
+                .handle((done, failure) -> {
+                    if (failure == null) {
+                        audit.changed(Caller.cluster(), "imported the " + TOPIC + ": " + choice);
+                        return Map.of();
+                    }
+                    var error = BrokerException.errorOf(failure);
+                    if (error.getRetriable() || error.getOutcome() == Outcome.OUTCOME_INDETERMINATE) {
+                        throw new BrokerException(error);
+                    }
+                    return Map.of(TOPIC, error.getMessage());
+                });
+    }
+
+    /** The floor never falls, and the copied records still need the topic. */
+    @Override
+    public CompletableFuture<Map<String, String>> remove(List<StateEntry> entries) {
+        return CompletableFuture.completedFuture(Map.of());
+    }
+}
