@@ -37,6 +37,7 @@ public final class HealingCheck {
     private final Set<Integer> wereDead = new HashSet<>();
     private final Map<String, Long> counts = new TreeMap<>();
     private MetadataImage image = MetadataImage.EMPTY;
+    private Set<String> partitionNames = new HashSet<>();
     private int pendingSteps;
     private boolean isBalanceExcused;
     private boolean hasHealed;
@@ -71,6 +72,9 @@ public final class HealingCheck {
 
     public void expectNoMoreMoves() {
         hasHealed = true;
+        if (!isBalanceExcused) {
+            count("balances verified");
+        }
     }
 
     public Map<String, Long> counts() {
@@ -90,9 +94,24 @@ public final class HealingCheck {
                 before.partition(topic.id(), p.partition()).ifPresent(old -> compare(before, topic, old, p));
             }
         }
+        notePartitions(before);
         List<Integer> down = down(now);
         downSinceNanos.keySet().retainAll(down);
         down.forEach(node -> downSinceNanos.putIfAbsent(node, nowNanos));
+    }
+
+    /** P63: partitions that are created or deleted after the last plan start no rebalance. */
+    private void notePartitions(MetadataImage before) {
+        Set<String> names = new HashSet<>();
+        image.topics()
+                .all()
+                .forEach(topic -> topic.partitions().forEach(p -> names.add(topic.name() + "-" + p.partition())));
+        isBalanceExcused |=
+                !names.equals(partitionNames) && before.broker(newcomer).isPresent();
+        partitionNames.removeAll(names);
+        placed.keySet().removeAll(partitionNames);
+        moves.keySet().removeAll(partitionNames);
+        partitionNames = names;
     }
 
     private static List<Integer> down(MetadataImage of) {
@@ -142,6 +161,12 @@ public final class HealingCheck {
                 old.move().isPresent()
                         ? "corrected reassignments"
                         : replaces ? "replaced replicas" : "moves for balance");
+        if (!old.wantedReplicas().containsAll(p.wantedReplicas())) {
+            TopicKinds.describe(topic).ifPresent(kind -> count("new replicas of " + kind));
+            if (topic.internal()) {
+                count("new replicas of " + topic.name());
+            }
+        }
     }
 
     private void count(String what) {

@@ -17,7 +17,9 @@ final class NothingSkipped extends QueueInvariant {
 
     /** Checks every done record, because none may inherit "done" from a lost record at its offset (Q18). */
     void checkAll(QueueHistory history, QueueHistory.State state) {
-        for (long offset = history.startOffset; offset < state.head().getEndOffset(); offset++) {
+        for (long offset : truth.offsets(
+                        history.log, history.startOffset, state.head().getEndOffset())
+                .toArray()) {
             if (state.isDone(offset) && truth.record(history.log, offset) != null) {
                 check(history, offset);
             }

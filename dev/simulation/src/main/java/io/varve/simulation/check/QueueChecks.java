@@ -193,7 +193,7 @@ final class QueueChecks implements QueueEvents {
         invariants.forEach(invariant -> invariant.stored(history, before, after));
         LongStream.concat(
                         before.unfinished().keySet().stream().mapToLong(Long::longValue),
-                        LongStream.range(before.head().getEndOffset(), head.getEndOffset()))
+                        truth.offsets(history.log, before.head().getEndOffset(), head.getEndOffset()))
                 .filter(after::isDone)
                 .forEach(offset -> invariants.forEach(invariant -> invariant.finished(history, offset, before)));
     }
@@ -228,6 +228,11 @@ final class QueueChecks implements QueueEvents {
     @Override
     public void copying(long batchId, QueuePartition partition, List<Long> offsets) {
         truth.copies.put(batchId, new QueueTruth.Copies(partition, offsets));
+    }
+
+    @Override
+    public void startSeen(LogId id, long offset) {
+        truth.startSeen(id, offset);
     }
 
     @Override

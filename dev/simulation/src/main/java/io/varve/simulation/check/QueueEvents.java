@@ -70,6 +70,9 @@ public interface QueueEvents {
     /** A leader has read a batch from which compaction had removed this record. */
     void compacted(LogId id, long offset);
 
+    /** A core is told that the log starts at this offset. */
+    void startSeen(LogId id, long offset);
+
     /** Whether a compaction of {@code __queue_state} up to {@code cleanEndOffset} removes this record. */
     boolean isObsolete(LogId shard, long offset, ByteBuffer key, boolean isTombstone, long cleanEndOffset);
 

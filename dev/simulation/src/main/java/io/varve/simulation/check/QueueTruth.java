@@ -7,9 +7,11 @@ import io.varve.queue.core.QueuePartition;
 import io.varve.queue.core.QueueSettings;
 import io.varve.queue.core.Receipt;
 import io.varve.queue.scan.BatchScanner;
+import io.varve.record.BatchHeader;
 import io.varve.record.BatchReader;
 import io.varve.record.LogRecord;
 import io.varve.record.RecordHeader;
+import io.varve.record.TransactionMarker;
 import io.varve.storage.LogId;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -26,6 +28,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** The contents of the batches of a run with queues, and what the committed logs say about each queue. */
@@ -67,6 +70,7 @@ final class QueueTruth {
     private final Set<Long> stateBatches = new HashSet<>();
     private final Map<QueuePartition, QueueHistory> histories = new LinkedHashMap<>();
     private final Map<String, Set<UUID>> topicIds = new HashMap<>();
+    private final Map<LogId, Long> seenStarts = new HashMap<>();
     private final LossTracker losses = new LossTracker();
 
     /** The committed end offset that each unclean election has left, by partition and leader epoch. */
@@ -124,14 +128,77 @@ final class QueueTruth {
             return null;
         }
         BatchSeen batch = log.at(log.countBelow(offset));
-        TransactionTruth.Write write = evidence.transactions.writes(id).byOffset.get(batch.baseOffset());
-        TransactionTruth.Outcome outcome = write == null ? TransactionTruth.Outcome.COMMITTED : write.outcome;
-        List<LogRecord> ofBatch = Objects.requireNonNull(records.get(batch.batchId()));
+        TransactionTruth.Outcome outcome = outcome(id, batch);
+        List<LogRecord> ofBatch = recordsOf(batch);
         if (ofBatch.isEmpty()) {
             return new Stored(batch.batchId(), true, null, 0, outcome);
         }
         LogRecord record = ofBatch.get((int) (offset - batch.baseOffset()));
         return new Stored(batch.batchId(), false, record.key(), dueMillis(record), outcome);
+    }
+
+    /** No replica has staged a marker that a leader uploaded before a reset (O5). */
+    private List<LogRecord> recordsOf(BatchSeen batch) {
+        return records.getOrDefault(batch.batchId(), List.of());
+    }
+
+    /** Returns the offsets of a range, except those of committed batches without records, because a filler can span billions (X9). */
+    LongStream offsets(LogId id, long fromOffset, long endOffset) {
+        return LongStream.iterate(
+                skipEmpty(id, fromOffset), offset -> offset < endOffset, offset -> skipEmpty(id, offset + 1));
+    }
+
+    long skipEmpty(LogId id, long offset) {
+        MirrorLog log = evidence.partition(id).committed;
+        long next = offset;
+        for (int i = log.countBelow(offset);
+                i < log.size() && recordsOf(log.at(i)).isEmpty();
+                i++) {
+            next = log.at(i).endOffset();
+        }
+        return next;
+    }
+
+    private TransactionTruth.Outcome outcome(LogId id, BatchSeen batch) {
+        if (!isObservedTransaction(batch)) {
+            TransactionTruth.Write write =
+                    evidence.transactions.writes(id).byOffset.get(batch.baseOffset());
+            return write == null ? TransactionTruth.Outcome.COMMITTED : write.outcome;
+        }
+        BatchSeen marker = markerOf(id, batch);
+        if (marker == null) {
+            return TransactionTruth.Outcome.UNDECIDED;
+        }
+        return Objects.requireNonNull(TransactionMarker.decode(bytesOf(marker), 0))
+                        .commit()
+                ? TransactionTruth.Outcome.COMMITTED
+                : TransactionTruth.Outcome.ABORTED;
+    }
+
+    /** The transactions of mirroring and tiering have no coordinator, so only their markers tell their outcomes. */
+    private boolean isObservedTransaction(BatchSeen batch) {
+        ByteBuffer bytes = evidence.userLogs.bytes(batch.batchId());
+        return bytes != null && BatchHeader.isTransactional(bytes, 0) && !BatchHeader.isControl(bytes, 0);
+    }
+
+    private @Nullable BatchSeen markerOf(LogId id, BatchSeen data) {
+        MirrorLog log = evidence.partition(id).committed;
+        for (int i = log.countBelow(data.endOffset()); i < log.size(); i++) {
+            if (ends(log.at(i), data)) {
+                return log.at(i);
+            }
+        }
+        return null;
+    }
+
+    private boolean ends(BatchSeen marker, BatchSeen data) {
+        ByteBuffer bytes = bytesOf(marker);
+        return BatchHeader.isControl(bytes, 0)
+                && BatchHeader.producerId(bytes, 0) == BatchHeader.producerId(bytesOf(data), 0);
+    }
+
+    private ByteBuffer bytesOf(BatchSeen batch) {
+        return Objects.requireNonNull(evidence.userLogs.bytes(batch.batchId()));
     }
 
     private static long dueMillis(LogRecord record) {
@@ -147,7 +214,26 @@ final class QueueTruth {
 
     /** Whether retention or a trim may have deleted the record. */
     boolean isExpired(QueueHistory history, long offset) {
-        return offset < evidence.partition(history.log).decidedStart;
+        UserLogs.Tiers tiers = evidence.userLogs.tiers();
+        return offset
+                < (tiers == null
+                        ? evidence.partition(history.log).decidedStart
+                        : Math.max(tiers.startOffset(history.log), seenStarts.getOrDefault(history.log, 0L)));
+    }
+
+    /** During an outage, a leader's log start is ahead of the stored one (O8). A record that is merely remote has not expired (O9). */
+    void startSeen(LogId id, long offset) {
+        UserLogs.Tiers tiers = evidence.userLogs.tiers();
+        if (tiers != null && offset > seenStarts.getOrDefault(id, 0L)) {
+            seenStarts.put(id, offset);
+            if (offset > tiers.deletableOffset(id)) {
+                evidence.report(
+                        "I41",
+                        id,
+                        "a queue is told the log start " + offset + ", but only the records below "
+                                + tiers.deletableOffset(id) + " are trimmed or expired");
+            }
+        }
     }
 
     /** Whether the record may have expired, or a leader has found it compacted away. */
@@ -173,6 +259,13 @@ final class QueueTruth {
             }
         }
         losses.poll(evidence.partitions()).forEach(this::lost);
+    }
+
+    /** A reset to the remote end has given up more than the election did (O5). */
+    void reset(PartitionTruth partition) {
+        elections
+                .computeIfAbsent(partition.id, id -> new TreeMap<>())
+                .merge(partition.uncleanEpoch(), partition.committed.endOffset(), Math::min);
     }
 
     private void lost(LossTracker.Change change) {
@@ -237,8 +330,21 @@ final class QueueTruth {
             return false;
         }
         BatchSeen batch = partition.committed.at(partition.committed.countBelow(offset));
-        TransactionTruth.Transaction writer = evidence.transactions.writer(batch.batchId());
+
         return partition.wasForgiven(offset, batch.leaderEpoch())
-                || (history.settings.mode().readsCommitted() && writer != null && writer.lostIn.contains(history.log));
+                || (history.settings.mode().readsCommitted() && hasLostMarker(partition, batch));
+    }
+
+    private boolean hasLostMarker(PartitionTruth partition, BatchSeen batch) {
+        if (!isObservedTransaction(batch)) {
+            TransactionTruth.Transaction writer = evidence.transactions.writer(batch.batchId());
+            return writer != null && writer.lostIn.contains(partition.id);
+        }
+        BatchSeen marker = markerOf(partition.id, batch);
+        return partition.losses().stream()
+                .filter(loss -> loss.fromOffset() >= batch.endOffset()
+                        && (marker == null || loss.fromOffset() <= marker.baseOffset()))
+                .flatMap(loss -> loss.batches().stream())
+                .anyMatch(lost -> ends(lost, batch));
     }
 }

@@ -79,7 +79,7 @@ final class QueuesDrain {
         long end = evidence.partition(history.log).committed.endOffset();
         for (long offset = state.head().getEndOffset();
                 offset < end && pending < history.settings.maxPending();
-                offset++) {
+                offset = truth.skipEmpty(history.log, offset + 1)) {
             QueueTruth.Stored record = Objects.requireNonNull(truth.record(history.log, offset));
             if (truth.isGone(history, offset) || NothingSkipped.isHidden(history, record)) {
                 continue;

@@ -4,11 +4,16 @@ package io.varve.simulation.client;
 import io.varve.queue.core.QueueSettings;
 import io.varve.queue.state.QueueStates;
 import io.varve.simulation.engine.SimRandom;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** The queues of a run, which its seed draws. <i>Immutable.</i> */
-public record QueueScenario(List<Queue> queues) {
+/**
+ * The queues of a run, which its seed draws. <i>Immutable.</i>
+ *
+ * @param jobs the topic that gets the records with keys and due times
+ */
+public record QueueScenario(String jobs, List<Queue> queues) {
     /** The topic with keys and due times. It has no retention, so that no record is done merely because it is old. */
     public static final String JOBS = "jobs";
 
@@ -28,13 +33,26 @@ public record QueueScenario(List<Queue> queues) {
     public static QueueScenario draw(SimRandom ofRun) {
         SimRandom random = ofRun.stream("queues");
         Source jobs = new Source(JOBS, 0);
-        return new QueueScenario(List.of(
-                draw("mailers", 0, List.of(jobs, new Source("written", 0)), random),
-                draw(
-                        "billers",
-                        1,
-                        List.of(jobs, new Source(JOBS, COMPACTED_PARTITION), new Source("flushed", 0)),
-                        random)));
+        return new QueueScenario(
+                JOBS,
+                List.of(
+                        draw("mailers", 0, List.of(jobs, new Source("written", 0)), random),
+                        draw(
+                                "billers",
+                                1,
+                                List.of(jobs, new Source(JOBS, COMPACTED_PARTITION), new Source("flushed", 0)),
+                                random)));
+    }
+
+    /** Returns the same queues on the topics of other scenarios. Each reads one partition of the jobs, and one of the other topics if there are any. */
+    public QueueScenario reading(String jobsTopic, List<String> others) {
+        List<Queue> moved = new ArrayList<>();
+        for (Queue queue : queues) {
+            List<Source> sources = new ArrayList<>(List.of(new Source(jobsTopic, moved.size())));
+            others.stream().skip(moved.size()).limit(1).forEach(topic -> sources.add(new Source(topic, 0)));
+            moved.add(new Queue(queue.name(), queue.settings(), queue.startsAtLatest(), List.copyOf(sources)));
+        }
+        return new QueueScenario(jobsTopic, List.copyOf(moved));
     }
 
     private static Queue draw(String prefix, int shard, List<Source> sources, SimRandom random) {

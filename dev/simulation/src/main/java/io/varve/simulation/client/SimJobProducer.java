@@ -27,11 +27,14 @@ public final class SimJobProducer {
     private final RoutedCalls calls;
     private final SharedTopics phase;
     private final BatchWriter writer;
+    private final int recordsMax;
     private final Set<LogId> hasStuckRecord = new HashSet<>();
 
     public SimJobProducer(RoutedCalls calls, SharedTopics phase, ClientEvents events) {
         this.calls = calls;
         this.phase = phase;
+        // Any other topic has further writers.
+        this.recordsMax = phase.first().equals(QueueScenario.JOBS) ? RECORDS_MAX : RECORDS_MAX / 4;
         this.writer = new BatchWriter(calls, NUMBER, events);
     }
 
@@ -39,10 +42,10 @@ public final class SimJobProducer {
         if (phase.isStopped()) {
             return;
         }
-        LogId partition = calls.find(QueueScenario.JOBS, calls.host.chance(3) == 0 ? 1 : 0);
+        LogId partition = calls.find(phase.first(), calls.host.chance(3) == 0 ? 1 : 0);
         if (partition != null) {
             BatchWriter.Built batch =
-                    writer.buildPlain(partition, 1 + calls.host.chance(RECORDS_MAX), () -> label(partition));
+                    writer.buildPlain(partition, 1 + calls.host.chance(recordsMax), () -> label(partition));
             writer.send(batch, produce -> produce, attempts -> false, result -> {});
         }
         calls.within(phase.pauseMillis() * 2 / 3, this::start);

@@ -59,6 +59,7 @@ public final class SimOperator {
     private boolean recovering;
     private long done;
     private boolean manualRecovery;
+    private int lostNode;
 
     public SimOperator(ClientHost host, List<Integer> nodes, OperatorView view) {
         this.host = host;
@@ -70,6 +71,11 @@ public final class SimOperator {
     /** From now on topics are made so that only an administrator decides about lost records (P31). */
     public void recoverManually() {
         manualRecovery = true;
+    }
+
+    /** No recovery waits for this node any more, because it will never return. */
+    public void giveUp(int node) {
+        lostNode = node;
     }
 
     /** Wishes that were granted. */
@@ -196,7 +202,10 @@ public final class SimOperator {
             boolean damaged = image.broker(node)
                     .filter(b -> b.isDamaged(new ReplicaId(id.topicId(), id.partition())))
                     .isPresent();
-            if (report == null && !damaged && partition.lastKnownElr().contains(node)) {
+            if (report == null
+                    && !damaged
+                    && node != lostNode
+                    && partition.lastKnownElr().contains(node)) {
                 return;
             }
             if (report != null) {
@@ -254,10 +263,10 @@ public final class SimOperator {
         ask(new ClientRequest.Administer(what, principal), ATTEMPTS, () -> done++);
     }
 
-    private static boolean isLost(PartitionImage partition) {
+    private boolean isLost(PartitionImage partition) {
         return !partition.hasLeader()
                 && partition.isr().isEmpty()
-                && partition.elr().isEmpty();
+                && partition.elr().stream().allMatch(node -> node == lostNode);
     }
 
     // ---- by itself

@@ -86,7 +86,7 @@ public final class FaultPlanner {
             long at = random.between(STALL_NANOS, STALL_NANOS + SECOND);
             return new FaultPlan(seed, shape, List.of(new FaultPlanner(random, shape).fault(FaultClass.STALL, at)));
         }
-        if (shape.healing() || shape.mirroring() || shape.tiering()) {
+        if (shape.hasScenario()) {
             // A further node lets replicas move and does not vote, but it nearly doubles the cost of a run.
             Shape sized = !shape.healing() && seed % 4 == 0 ? shape.withNodes(shape.nodes() + 1) : shape;
             FaultPlanner planner = new FaultPlanner(random, sized);
@@ -96,6 +96,10 @@ public final class FaultPlanner {
             }
             Set<FaultClass> leftOut = shape.healing() ? NOT_WITH_HEALING : NOT_WITH_MIRRORING;
             faults.removeIf(fault -> leftOut.contains(fault.what()));
+            if (shape.mirroring() && shape.tiering()) {
+                // Mirrors are tiered at any time, and the checks cannot follow a recovery that forgets it.
+                faults.removeIf(fault -> fault.what() == FaultClass.QUORUM_LOSS);
+            }
             return new FaultPlan(seed, sized, faults);
         }
         if (shape.mqtt()) {

@@ -60,6 +60,9 @@ public record Shape(
     public static final Shape TIERING = new Shape(
             3, 3, 3, 0, 0, 16 * SECOND, 110 * SECOND, new Extras(0, false, false, false, false, false, true, false));
 
+    /** Tiering, mirroring, queues and healing on the same topics. */
+    public static final Shape COMBINED = ofScenarios(true, true, true).withQueues(true);
+
     /**
      * The clients that only some runs have.
      *
@@ -124,6 +127,17 @@ public record Shape(
                 faultsEndNanos,
                 faultsEndNanos + (mqtt ? 130 : 60) * SECOND,
                 new Extras(variant == 0 ? 2 : 0, variant == 4, variant == 8, mqtt, false, false, false, true));
+    }
+
+    /** Returns the cluster for these scenarios, of which there must be at least one. */
+    public static Shape ofScenarios(boolean healing, boolean mirroring, boolean tiering) {
+        Shape largest = healing ? HEALING : mirroring ? MIRRORING : TIERING;
+        return largest.with(new Extras(0, false, false, false, healing, mirroring, tiering, false));
+    }
+
+    /** Whether healing, mirroring or tiering replaces the usual topics and clients. */
+    public boolean hasScenario() {
+        return healing() || mirroring() || tiering();
     }
 
     /** Returns the time from which clients behave well, and no request is delayed or lost on purpose. */

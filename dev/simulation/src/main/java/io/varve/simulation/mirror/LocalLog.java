@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.mirror;
 
+import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.image.TopicMode;
+import io.varve.simulation.check.UserLogs;
 import io.varve.simulation.mirror.Batch.Kind;
 import io.varve.simulation.mirror.SourceCluster.Place;
 import io.varve.storage.LogId;
@@ -34,8 +36,11 @@ final class LocalLog {
     TopicMode mode;
     boolean wasPaused;
 
-    /** The highest log start that a leader has chosen. */
-    long startOffset;
+    /** The highest start that a leader has chosen for its local log. */
+    long localStartOffset;
+
+    private long earlierSourceStart;
+    private final UserLogs.@Nullable Tiers tiers;
 
     /** The highest end offset that a permitted loss has given up. */
     private long lostEndOffset;
@@ -49,10 +54,26 @@ final class LocalLog {
     /** Whether it was writable at some time, so that it may have records and a log start of its own. */
     boolean wasWritable;
 
-    LocalLog(LogId id, Place place, TopicMode mode) {
+    LocalLog(LogId id, TopicImage topic, UserLogs.@Nullable Tiers tiers) {
         this.id = id;
-        this.place = place;
-        this.mode = mode;
+        this.place = new Place(topic.name(), id.partition());
+        this.mode = topic.mode();
+        this.tiers = tiers;
+    }
+
+    void setMode(TopicMode now) {
+        earlierSourceStart = sourceStart();
+        mode = now;
+    }
+
+    /** Returns the highest log start that a source had while this log copied it. */
+    long sourceStart() {
+        SourceLog copied = mode.isMirror() ? source() : null;
+        return Math.max(earlierSourceStart, copied == null ? 0 : copied.startOffset());
+    }
+
+    long startOffset() {
+        return tiers == null ? localStartOffset : tiers.startOffset(id);
     }
 
     long endOffset() {
@@ -105,7 +126,7 @@ final class LocalLog {
     /** Returns the last committed batch that has records and was not deleted, or null. */
     @Nullable
     Batch lastNonEmpty() {
-        for (int i = batches.size() - 1; i >= 0 && batches.get(i).endOffset() > startOffset; i--) {
+        for (int i = batches.size() - 1; i >= 0 && batches.get(i).endOffset() > startOffset(); i--) {
             if (!batches.get(i).items().isEmpty()) {
                 return batches.get(i);
             }

@@ -11,6 +11,7 @@ import io.varve.record.BatchHeader;
 import io.varve.simulation.check.BatchSeen;
 import io.varve.simulation.check.Checker;
 import io.varve.simulation.check.ReplicaView;
+import io.varve.simulation.check.ScopedObserver;
 import io.varve.simulation.check.UserLogs;
 import io.varve.simulation.check.Violation;
 import io.varve.simulation.mirror.Batch.Kind;
@@ -51,6 +52,8 @@ public final class MirrorChecks implements UserLogs.Observer {
         this.source = source;
         this.clients = clients;
         this.checker = checker;
+        checker.userLogs().observe(new ScopedObserver(this, logs::containsKey, SourceClients.GROUPS::contains));
+        checker.userLogs().setSourceStarts(id -> logs.containsKey(id) ? log(id).sourceStart() : 0);
     }
 
     private void fail(String invariant, LocalLog local, String text) {
@@ -73,10 +76,11 @@ public final class MirrorChecks implements UserLogs.Observer {
     public void imageCommitted(MetadataImage now) {
         image = now;
         for (TopicImage topic : now.topics().all()) {
-            for (PartitionImage p : topic.internal() ? List.<PartitionImage>of() : topic.partitions()) {
+            for (PartitionImage p :
+                    SourceClients.TOPICS.contains(topic.name()) ? topic.partitions() : List.<PartitionImage>of()) {
                 LogId id = new LogId(topic.id(), p.partition());
                 LocalLog local = logs.computeIfAbsent(
-                        id, absent -> new LocalLog(id, new Place(topic.name(), p.partition()), topic.mode()));
+                        id, absent -> new LocalLog(id, topic, checker.userLogs().tiers()));
                 if (local.periods.isEmpty() || !local.mode.equals(topic.mode())) {
                     modeChanged(local, topic.mode(), p.leaderEpoch());
                 }
@@ -86,7 +90,7 @@ public final class MirrorChecks implements UserLogs.Observer {
 
     private void modeChanged(LocalLog local, TopicMode mode, int leaderEpoch) {
         TopicMode before = local.mode;
-        local.mode = mode;
+        local.setMode(mode);
         local.wasWritable |= mode.isWritable();
         local.wasPaused |= mode.pause().isPresent();
         SourceLog previous = local.source();
@@ -283,9 +287,9 @@ public final class MirrorChecks implements UserLogs.Observer {
     @Override
     public void startDecided(LogId id, long offset) {
         LocalLog local = log(id);
-        local.startOffset = Math.max(local.startOffset, offset);
+        local.localStartOffset = Math.max(local.localStartOffset, offset);
         SourceLog copied = local.source();
-        if (copied != null && !local.wasWritable && offset > copied.startOffset()) {
+        if (copied != null && !local.wasWritable && local.startOffset() > copied.startOffset()) {
             fail(
                     "I57",
                     local,
@@ -464,7 +468,7 @@ public final class MirrorChecks implements UserLogs.Observer {
         } else if (local.endOffset() != copied.endOffset() || leader.lastStableOffset() != copied.lastStableOffset()) {
             lag = Optional.of("it ends at " + local.endOffset() + " with LSO " + leader.lastStableOffset()
                     + ", and the source at " + copied.endOffset() + " with LSO " + copied.lastStableOffset());
-        } else if (leader.logStartOffset() < copied.startOffset()) {
+        } else if (Math.min(leader.logStartOffset(), local.startOffset()) < copied.startOffset()) {
             lag = Optional.of(
                     "it starts at " + leader.logStartOffset() + ", and the source at " + copied.startOffset());
         } else {

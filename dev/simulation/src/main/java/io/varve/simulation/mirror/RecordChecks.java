@@ -106,7 +106,7 @@ final class RecordChecks {
             }
         }
         // An adopted log may have its own start.
-        long start = Math.max(exactFrom, Math.max(source.startOffset(), local.startOffset));
+        long start = Math.max(exactFrom, Math.max(source.startOffset(), local.startOffset()));
         for (Map.Entry<Long, String> tombstone : source.expiredTombstones()
                 .subMap(copy.baseOffset(), copy.endOffset())
                 .entrySet()) {

@@ -38,6 +38,9 @@ public final class SourceClients {
     public static final String READER = "readers";
     public static final String MOVER = "mover";
 
+    public static final List<String> TOPICS = List.of(INPUT, OUTPUT, TABLE, LATE);
+    public static final List<String> GROUPS = List.of(TRANSFORMER, READER, MOVER);
+
     static final Place TRANSFORMED = new Place(INPUT, 0);
 
     private static final long MILLI = 1_000_000L;
@@ -120,8 +123,7 @@ public final class SourceClients {
     }
 
     private void setMembers(boolean present) {
-        List.of(TRANSFORMER, READER, MOVER)
-                .forEach(name -> source.group(name).hasMembers = present && !stoppedGroups.contains(name));
+        GROUPS.forEach(name -> source.group(name).hasMembers = present && !stoppedGroups.contains(name));
     }
 
     /** Stops the clients, except that idle consumers stay in their groups, and one producer keeps writing without a break, for these times. */

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.node;
 
+import com.google.protobuf.Message;
+import io.varve.proto.internal.v1.ForwardGroupCallRequest;
+import io.varve.proto.internal.v1.ReadMirrorProgressRequest;
+import io.varve.proto.v1.PromoteMirrorRequest;
 import io.varve.simulation.client.ClientRequest;
 import io.varve.simulation.client.NodeFront;
 import io.varve.simulation.client.QueueRequest;
@@ -14,6 +18,13 @@ import org.jspecify.annotations.Nullable;
 final class ClientDoor {
     /** What a client says when it dials. */
     static final String HELLO = "client";
+
+    /** Links and backups answer the other calls that they share in the same way. */
+    private static boolean isForLinks(Message request) {
+        return request instanceof PromoteMirrorRequest
+                || request instanceof ReadMirrorProgressRequest
+                || (request instanceof ForwardGroupCallRequest call && call.hasCommitCheckpoint());
+    }
 
     StreamHandler accept(NetStream stream, NodeLoop loop, NodeFront front, NodeGroups groups) {
         GroupVisit visit = new GroupVisit(groups);
@@ -30,7 +41,9 @@ final class ClientDoor {
                 if (request.body() instanceof ClientRequest.OfGroup asked) {
                     asksGroups = true;
                     loop.run(() -> visit.handle(asked, reply));
-                } else if (links != null && request.body() instanceof TransactionRequest.Peer peer) {
+                } else if (links != null
+                        && request.body() instanceof TransactionRequest.Peer peer
+                        && (tiering == null || isForLinks(peer.request()))) {
                     links.receive(stream, peer.request(), reply);
                 } else if (tiering != null && request.body() instanceof TransactionRequest.Peer peer) {
                     loop.run(() -> tiering.receive(peer.request(), reply));

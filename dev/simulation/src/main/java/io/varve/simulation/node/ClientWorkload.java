@@ -144,14 +144,15 @@ final class ClientWorkload implements World.Administration {
     void begin() {
         if (tiering != null) {
             tiering.begin();
-            return;
         }
         if (mirroring != null) {
             mirroring.begin();
-            return;
         }
         if (healing != null) {
             healing.begin();
+        }
+        if (world.plan().shape().hasScenario()) {
+            queues.begin();
             return;
         }
         createTopics();
@@ -256,10 +257,8 @@ final class ClientWorkload implements World.Administration {
 
     /** Returns what MQTT devices and their sessions (L12), a mirror link (L15) or the uploads (L14) still lack. */
     List<Violation> missing() {
-        if (tiering != null) {
-            return tiering.missing();
-        }
-        return mirroring == null ? devices.missing() : mirroring.missing();
+        List<Violation> missing = mirroring == null ? devices.missing() : mirroring.missing();
+        return tiering != null && missing.isEmpty() ? tiering.missing() : missing;
     }
 
     // ---- the administrator

@@ -31,6 +31,9 @@ public final class ClusterRun implements SeedRun {
     /** Producers stop so long before the end: everything must have settled by then. */
     private static final long QUIET_NANOS = 15 * SECOND;
 
+    /** The clients of tiering and mirroring are expensive, so they stop if healing takes longer than this after the faults. */
+    private static final long LOADED_HEALING_NANOS = 10 * SECOND;
+
     @Override
     public SeedResult run(FaultPlan plan, Options options) {
         long openBefore = Chunk.openCountOfThread();
@@ -78,12 +81,8 @@ public final class ClusterRun implements SeedRun {
                 world.begin();
                 world.log().onCommit(this::committed);
                 scheduler.at(START_NANOS, "traffic begins", traffic::begin);
-                if (healing != null) {
-                    awaitHealing(healing);
-                } else if (mirroring != null) {
-                    until(plan.shape().endNanos() - QUIET_NANOS, mirroring::isDone);
-                } else if (tiering != null) {
-                    until(plan.shape().endNanos() - 2 * QUIET_NANOS, tiering::isDone);
+                if (plan.shape().hasScenario()) {
+                    awaitScenarios();
                 } else if (plan.shape().mqtt()) {
                     awaitDevices();
                 } else {
@@ -104,9 +103,29 @@ public final class ClusterRun implements SeedRun {
             return result;
         }
 
+        /** Healing comes last, because the other scenarios create topics. */
+        private void awaitScenarios() {
+            if (mirroring != null || tiering != null) {
+                until(
+                        plan.shape().endNanos() - (tiering == null ? 1 : 2) * QUIET_NANOS,
+                        () -> (mirroring == null || mirroring.isDone()) && (tiering == null || tiering.isDone()));
+            }
+            if (healing != null) {
+                awaitHealing(healing);
+            }
+        }
+
         /** The producers continue after the cluster has healed, because changing sizes must not start further reassignments. */
         private void awaitHealing(HealingCheck check) {
             until(plan.shape().faultsEndNanos());
+            if (mirroring != null || tiering != null) {
+                until(
+                        plan.shape().faultsEndNanos() + LOADED_HEALING_NANOS,
+                        () -> check.missing().isEmpty());
+                if (check.missing().isPresent()) {
+                    traffic.stopProducing();
+                }
+            }
             until(plan.shape().endNanos() - QUIET_NANOS, () -> check.missing().isEmpty());
             if (failure == null && scheduler.executed() < options.maxEvents()) {
                 check.missing().ifPresent(this::fail);
@@ -159,7 +178,7 @@ public final class ClusterRun implements SeedRun {
 
         /** A run with transactions, queues, MQTT, healing, mirroring, tiering or a stall stops waiting in the first second in which the condition holds and no request can be in limbo. */
         private void until(long limitNanos, BooleanSupplier condition) {
-            boolean isScenario = healing != null || mirroring != null || tiering != null || stalls != null;
+            boolean isScenario = plan.shape().hasScenario() || stalls != null;
             long limboNanos = isScenario ? 0 : RequestLimbo.DELAY_MAX_NANOS;
             long nanos = Math.max(plan.shape().faultsEndNanos() + limboNanos, scheduler.now() + SECOND);
             boolean endsEarly = isScenario

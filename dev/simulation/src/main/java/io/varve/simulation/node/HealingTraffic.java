@@ -6,6 +6,7 @@ import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.simulation.check.HealingCheck;
+import io.varve.simulation.check.Stop;
 import io.varve.simulation.client.OperatorView;
 import io.varve.simulation.client.ProducerKind;
 import io.varve.simulation.client.ProducerSetup;
@@ -13,6 +14,7 @@ import io.varve.simulation.client.SimConsumer;
 import io.varve.simulation.client.SimOperator;
 import io.varve.simulation.client.SimProducer;
 import io.varve.simulation.engine.SimRandom;
+import io.varve.simulation.mirror.SourceClients;
 import io.varve.storage.Durability;
 import io.varve.storage.LogId;
 import java.time.Duration;
@@ -20,10 +22,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The scenario of healing: four nodes under load lose one for good, and get a new one, in either order. An operator has placed one topic, and in
- * some runs moves a partition, or begins an upgrade and takes it back.
+ * some runs moves a partition, or begins an upgrade and takes it back. With tiering or mirroring, healing moves their topics instead of its own.
  */
 final class HealingTraffic {
     /**
@@ -48,7 +52,8 @@ final class HealingTraffic {
     private final List<List<Integer>> placed;
     private final Map<String, String> configs = new TreeMap<>();
     private final List<SimProducer> producers = new ArrayList<>();
-    private final SimConsumer consumer;
+    private final @Nullable SimConsumer consumer;
+    private final boolean sharesTopics;
     private final HealingCheck check;
 
     HealingTraffic(World world, OperatorView view, SimOperator operator, List<Integer> nodes) {
@@ -59,12 +64,16 @@ final class HealingTraffic {
         this.founders = nodes.subList(0, nodes.size() - 1);
         this.newcomer = nodes.get(nodes.size() - 1);
         this.lost = random.pick(founders);
-        this.placed = List.of(someOf(founders), someOf(founders));
+        this.sharesTopics =
+                world.plan().shape().tiering() || world.plan().shape().mirroring();
+        this.placed = sharesTopics ? List.of(someOf(founders)) : List.of(someOf(founders), someOf(founders));
         long afterMillis = random.between(500, 8_000);
         configs.put(HealingConfig.REPLACE_AFTER, Long.toString(afterMillis));
         configs.put(HealingConfig.REBALANCE, "true");
-        configs.put(HealingConfig.THROTTLE, Long.toString(random.nextBoolean() ? 0 : random.logUniform(8_000, 80_000)));
-        for (String topic : List.of(FREE, PLACED)) {
+        long throttle = random.nextBoolean() ? 0 : random.logUniform(8_000, 80_000);
+        // The state of queues is ten times as large as the other logs, because no node compacts it.
+        configs.put(HealingConfig.THROTTLE, Long.toString(world.plan().shape().queues() ? 10 * throttle : throttle));
+        for (String topic : sharesTopics ? List.<String>of() : List.of(FREE, PLACED)) {
             long pauseNanos = (topic.equals(FREE) ? random.between(80, 200) : 500) * MILLI;
             var setup = new ProducerSetup(
                     producers.size(),
@@ -77,7 +86,7 @@ final class HealingTraffic {
                     1_000 * MILLI);
             producers.add(new SimProducer(world.newClient(), setup, world.checker()));
         }
-        this.consumer = new SimConsumer(world.newClient(), 0, FREE, 0, nodes, world.checker());
+        this.consumer = sharesTopics ? null : new SimConsumer(world.newClient(), 0, FREE, 0, nodes, world.checker());
         this.check = new HealingCheck(world.checker(), lost, newcomer, afterMillis * MILLI);
         check.placed(PLACED, placed);
         world.host(newcomer).setAbsent(true);
@@ -97,13 +106,14 @@ final class HealingTraffic {
     void begin() {
         MetadataImage image = view.committed();
         boolean hasConfigs = !image.entityConfigs().cluster().isEmpty();
-        if (hasConfigs && image.topic(FREE).isPresent() && image.topic(PLACED).isPresent()) {
+        boolean lacksFree = !sharesTopics && image.topic(FREE).isEmpty();
+        if (hasConfigs && !lacksFree && image.topic(PLACED).isPresent()) {
             play();
             return;
         }
         if (image.featureLevel() >= FeatureRange.HEALING
                 && image.brokers().keySet().containsAll(founders)) {
-            if (image.topic(FREE).isEmpty()) {
+            if (lacksFree) {
                 operator.createTopic(FREE, world.plan().shape().partitions(), REPLICAS, 0, Durability.FLUSHED);
             }
             if (image.topic(PLACED).isEmpty()) {
@@ -118,11 +128,16 @@ final class HealingTraffic {
 
     private void play() {
         producers.forEach(SimProducer::start);
-        consumer.start();
+        if (consumer != null) {
+            consumer.start();
+        }
         List<Integer> survivors = founders.stream().filter(node -> node != lost).toList();
         within(1_000, 8_000, "a node is lost", () -> {
             world.host(lost).setAbsent(true);
             world.kill(lost, true);
+            if (sharesTopics || world.plan().shape().queues()) {
+                giveUpLostNode();
+            }
         });
         within(1_000, 13_000, "a node is added", () -> {
             world.host(newcomer).setAbsent(false);
@@ -140,6 +155,14 @@ final class HealingTraffic {
         }
     }
 
+    /** A written partition can lose its last complete replica with that node, and then waits for the operator (P31). */
+    private void giveUpLostNode() {
+        world.checker().stopping(lost, Stop.OTHER_DISK);
+        world.checker().started(lost, new UUID(lost, -1));
+        operator.giveUp(lost);
+        operator.startRecovering();
+    }
+
     private void within(long fromMillis, long toMillis, String what, Runnable action) {
         check.expectStep();
         world.scheduler().after(random.between(fromMillis, toMillis) * MILLI, what, () -> {
@@ -149,9 +172,14 @@ final class HealingTraffic {
     }
 
     private void move(List<Integer> to) {
-        TopicImage topic = view.committed().topic(FREE).orElseThrow();
+        String name =
+                world.plan().shape().mirroring() ? SourceClients.INPUT : sharesTopics ? TieringTraffic.EVENTS : FREE;
+        view.committed().topic(name).ifPresent(topic -> move(topic, to));
+    }
+
+    private void move(TopicImage topic, List<Integer> to) {
         int partition = random.nextInt(topic.partitions().size());
-        check.requested(FREE, partition, to);
+        check.requested(topic.name(), partition, to);
         operator.move(new LogId(topic.id(), partition), to, 0);
     }
 

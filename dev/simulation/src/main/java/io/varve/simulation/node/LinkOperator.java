@@ -11,6 +11,7 @@ import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.image.TopicMode;
 import io.varve.metadata.image.TopicMode.PauseReason;
+import io.varve.metadata.topic.TieringConfigs;
 import io.varve.mirror.link.MirrorCore;
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.CommitOffsetsRequest;
@@ -27,6 +28,7 @@ import io.varve.simulation.client.NodeCalls;
 import io.varve.simulation.client.OperatorView;
 import io.varve.simulation.client.SimOperator;
 import io.varve.simulation.client.TransactionRequest;
+import io.varve.simulation.engine.FaultPlanner;
 import io.varve.simulation.engine.SimRandom;
 import io.varve.simulation.mirror.MirrorChecks;
 import io.varve.simulation.mirror.SimSource;
@@ -38,6 +40,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -49,7 +52,7 @@ import java.util.UUID;
 final class LinkOperator {
     private static final long MILLI = 1_000_000L;
     private static final long CALL_NANOS = 8_000 * MILLI;
-    private static final int GROUP_PARTITIONS = 2;
+    static final int GROUP_PARTITIONS = 2;
     private static final int GROUP_BATCH_BYTES = 4_000;
 
     private final World world;
@@ -60,6 +63,7 @@ final class LinkOperator {
     private final MirrorChecks checks;
     private final SimRandom random;
     private final NodeCalls calls;
+    private final SortedMap<String, String> overrides = new TreeMap<>();
     private final Set<String> promoting = new HashSet<>(); // by group, or empty for the topics
     private final Set<String> promotedTopics = new TreeSet<>();
     private final Map<UUID, Integer> repairs = new HashMap<>();
@@ -85,6 +89,30 @@ final class LinkOperator {
         this.checks = checks;
         this.random = world.random().stream("link operator");
         this.calls = new NodeCalls(world.newClient());
+        if (world.plan().shape().tiering()) {
+            drawTieringOverrides();
+        }
+    }
+
+    /** The link enables tiering only for flushed mirrors. For the others the operator does, who can then also disable it after a loss (O16). */
+    private void drawTieringOverrides() {
+        if (FaultPlanner.favoursLostUploads(world.plan().seed()) || random.nextInt(3) == 0) {
+            overrides.put("durability", "written");
+        } else {
+            overrides.put(TieringConfigs.ENABLE, "true");
+        }
+        overrides.put(
+                random.nextBoolean() ? TieringConfigs.LOCAL_RETENTION_MS : TieringConfigs.LOCAL_RETENTION_BYTES,
+                Long.toString(random.between(1, 1_500)));
+        if (random.nextInt(3) == 0) {
+            overrides.put("retention.bytes", "2000"); // It must not apply before the promotion (O20).
+        }
+    }
+
+    private void enableTiering(TopicImage topic) {
+        if (!topic.isTiered() && topic.remotePrefix().number() == 0) {
+            operator.setConfigs(topic, Map.of(TieringConfigs.ENABLE, "true"));
+        }
     }
 
     /** From now on this link shall exist and run; none if the name is empty. */
@@ -131,9 +159,11 @@ final class LinkOperator {
             operator.createInternalTopic(GroupCoordinator.TOPIC, GROUP_PARTITIONS, 3, GROUP_BATCH_BYTES);
         }
         if (known == null && !link.isEmpty() && image.featureLevel() >= FeatureRange.MIRRORING) {
-            var spec =
-                    new LinkSpec(List.of(), LinkSpec.Selection.ALL, LinkSpec.Selection.ALL, new TreeMap<>(), 0, adopts);
+            var spec = new LinkSpec(List.of(), LinkSpec.Selection.ALL, LinkSpec.Selection.ALL, overrides, 0, adopts);
             operator.mirror(new MirrorCommand.SetLink(link, MirrorCommand.NEW_LINK, SimSource.CLUSTER_ID, spec));
+        }
+        if (world.plan().shape().tiering()) {
+            image.mirrorTopics(link).forEach(this::enableTiering);
         }
         promotedTopics.addAll(checks.promotedTopics(link));
         if (known == null || world.scheduler().now() < resumeAtNanos) {
@@ -285,7 +315,7 @@ final class LinkOperator {
     /** X4: a coordinator's marker for a topic that is not writable is acknowledged, and not written. */
     private void sendStrayMarkers() {
         List<TopicImage> topics = view.committed().topics().all().stream()
-                .filter(topic -> !topic.mode().isWritable())
+                .filter(topic -> !topic.mode().isWritable() && SourceClients.TOPICS.contains(topic.name()))
                 .toList();
         if (!topics.isEmpty()) {
             TopicImage topic = random.pick(topics);

@@ -4,6 +4,7 @@ package io.varve.simulation.node;
 import io.varve.metadata.command.MirrorCommand;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.topic.MirrorConfigs;
 import io.varve.replication.WriteMode;
 import io.varve.simulation.check.Violation;
 import io.varve.simulation.client.OperatorView;
@@ -25,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 
@@ -64,11 +66,11 @@ final class MirroringTraffic {
         this.faults = new SourceFaults(source, clients, world.scheduler(), random.stream("faults"), world.plan());
         this.checks = new MirrorChecks(source, clients, world.checker());
         this.links = new LinkOperator(world, view, operator, source, clients, checks);
-        world.checker().userLogs().observe(checks);
+
         nodes.forEach(node -> world.host(node).connect(source));
         for (String topic : List.of(SourceClients.INPUT, SourceClients.OUTPUT)) {
             var setup = new ProducerSetup(
-                    producers.size(),
+                    producers.size() + (world.plan().shape().tiering() ? 1 : 0), // Tiering has producer 0.
                     ProducerKind.IDEMPOTENT,
                     topic,
                     nodes,
@@ -78,7 +80,9 @@ final class MirroringTraffic {
                     1_000 * MILLI);
             producers.add(new SimProducer(world.newClient(), setup, world.checker()));
         }
-        this.consumer = new SimConsumer(world.newClient(), 0, SourceClients.TABLE, 0, nodes, world.checker());
+        // I11 compares whole batches, and with tiering the nodes really compact the table.
+        String consumed = world.plan().shape().tiering() ? SourceClients.OUTPUT : SourceClients.TABLE;
+        this.consumer = new SimConsumer(world.newClient(), 0, consumed, 0, nodes, world.checker());
     }
 
     void begin() {
@@ -170,7 +174,7 @@ final class MirroringTraffic {
 
     private List<TopicImage> topics() {
         return image().topics().all().stream()
-                .filter(topic -> !topic.internal())
+                .filter(topic -> SourceClients.TOPICS.contains(topic.name()))
                 .toList();
     }
 
@@ -214,7 +218,9 @@ final class MirroringTraffic {
         for (TopicImage topic : topics()) {
             List<List<Batch>> logs = checks.demoted(topic);
             if (isTakenOver) {
-                source.takeOver(topic.name(), topic.configs(), logs);
+                Map<String, String> configs = new TreeMap<>(topic.configs());
+                configs.keySet().removeIf(name -> !MirrorConfigs.isCopied(name));
+                source.takeOver(topic.name(), configs, logs);
             }
         }
         faults.setFrozen(false);

@@ -23,6 +23,7 @@ import io.varve.replication.RejectReason;
 import io.varve.simulation.check.BatchId;
 import io.varve.simulation.check.BatchSeen;
 import io.varve.simulation.check.QueueEvents;
+import io.varve.simulation.check.TopicKinds;
 import io.varve.simulation.client.QueueScenario;
 import io.varve.storage.AbortedRange;
 import java.nio.ByteBuffer;
@@ -110,7 +111,31 @@ final class QueueReads {
     }
 
     private ReadResult nothing() {
-        return new ReadResult(List.of(), partition.status().positions().logStartOffset());
+        return new ReadResult(List.of(), logStartOffset());
+    }
+
+    long logStartOffset() {
+        return seen(partition.status().positions().logStartOffset());
+    }
+
+    private long seen(long startOffset) {
+        if (queues.node.isAlive()) {
+            queues.events().startSeen(partition.id(), startOffset);
+        }
+        return startOffset;
+    }
+
+    private boolean isRemote(long offset) {
+        return offset < partition.status().positions().localStartOffset();
+    }
+
+    private void count(long offset) {
+        queues.node
+                .image()
+                .topic(partition.id().topicId())
+                .flatMap(TopicKinds::describe)
+                .ifPresent(kind ->
+                        queues.events().count((isRemote(offset) ? "remote" : "local") + " reads of " + kind, 1));
     }
 
     private ReadResult result(Copy copy) {
@@ -123,7 +148,10 @@ final class QueueReads {
                     : BatchScanner.contents(compact(batch), 0, mode);
             batches.add(new Batch(BatchId.seen(batch, 0), batch.limit(), contents));
         }
-        return new ReadResult(batches, copy.logStartOffset());
+        if (!batches.isEmpty()) {
+            count(batches.get(0).lastOffset());
+        }
+        return new ReadResult(batches, seen(copy.logStartOffset()));
     }
 
     private static boolean isAborted(ByteBuffer batch, List<AbortedRange> aborted) {
@@ -174,7 +202,7 @@ final class QueueReads {
                 held.add(copy);
                 if (!isAnnounced) {
                     isAnnounced = true;
-                    open.onHead(number, new ReadResult(List.of(), copy.logStartOffset()));
+                    open.onHead(number, new ReadResult(List.of(), seen(copy.logStartOffset())));
                 }
                 pass(open);
             });
@@ -223,7 +251,9 @@ final class QueueReads {
         @Override
         public void onDelivery(Delivery delivery) {
             Copy copy = Copy.of(delivery);
-            answer(open -> open.onRead(offset, result(copy)));
+            if (copy.batches().hasRemaining() || !isRemote(offset)) { // O10: the block is still loading.
+                answer(open -> open.onRead(offset, result(copy)));
+            }
         }
 
         @Override

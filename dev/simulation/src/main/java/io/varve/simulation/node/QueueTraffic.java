@@ -11,7 +11,9 @@ import io.varve.simulation.client.SharedTopics;
 import io.varve.simulation.client.SimJobProducer;
 import io.varve.simulation.client.SimOperator;
 import io.varve.simulation.client.SimWorker;
+import io.varve.simulation.engine.Shape;
 import io.varve.simulation.engine.SimRandom;
+import io.varve.simulation.mirror.SourceClients;
 import io.varve.storage.Durability;
 import java.util.List;
 
@@ -28,13 +30,20 @@ final class QueueTraffic {
     private final OperatorView view;
     private final SimOperator operator;
     private final QueueScenario scenario;
-    private final SharedTopics phase = new SharedTopics(List.of(QueueScenario.JOBS), QueueScenario.JOB_PARTITIONS);
+    private final SharedTopics phase;
 
     QueueTraffic(World world, OperatorView view, SimOperator operator) {
         this.world = world;
         this.view = view;
         this.operator = operator;
-        this.scenario = QueueScenario.draw(world.random());
+        Shape shape = world.plan().shape();
+        QueueScenario drawn = QueueScenario.draw(world.random());
+        this.scenario = shape.hasScenario()
+                ? drawn.reading(
+                        shape.tiering() ? TieringTraffic.EVENTS : QueueScenario.JOBS,
+                        shape.mirroring() ? List.of(SourceClients.INPUT, SourceClients.OUTPUT) : List.of())
+                : drawn;
+        this.phase = new SharedTopics(List.of(scenario.jobs()), QueueScenario.JOB_PARTITIONS);
         if (world.plan().shape().queues()) {
             scenario.queues().forEach(queue -> world.checker().queues().declare(queue.name(), queue.settings()));
         }
@@ -51,8 +60,17 @@ final class QueueTraffic {
         events.wallClocks(world::wallMillis);
         for (QueueScenario.Queue queue : scenario.queues()) {
             queue.sources().forEach(source -> events.expectsProgress(queue.name(), source.topic(), source.partition()));
+            // Workers that start late find their first records only in the store.
+            long lateNanos = world.plan().shape().tiering() && random.nextInt(3) == 0
+                    ? random.nextLong(world.plan().shape().calmNanos())
+                    : 0;
             for (boolean isHolder : List.of(false, true, random.nextBoolean())) {
-                new SimWorker(world.newClient(), view, queue, isHolder, phase, events).start();
+                SimWorker worker = new SimWorker(world.newClient(), view, queue, isHolder, phase, events);
+                if (lateNanos == 0) {
+                    worker.start();
+                } else {
+                    world.scheduler().after(lateNanos, "a worker starts", worker::start);
+                }
             }
         }
         new SimJobProducer(new RoutedCalls(world.newClient(), view), phase, world.checker()).start();
@@ -66,7 +84,8 @@ final class QueueTraffic {
             operator.createInternalTopic(
                     QueueStates.TOPIC.name(), scenario.queues().size(), REPLICAS, STATE_BATCH_BYTES);
         }
-        if (image.topic(QueueScenario.JOBS).isEmpty()) {
+        if (scenario.jobs().equals(QueueScenario.JOBS)
+                && image.topic(QueueScenario.JOBS).isEmpty()) {
             operator.createTopic(QueueScenario.JOBS, QueueScenario.JOB_PARTITIONS, REPLICAS, 0, ofJobs);
         }
         if (image.topic(QueueScenario.DEAD_LETTERS).isEmpty()) {

@@ -125,7 +125,7 @@ final class SimQueuePort implements QueuePort {
 
     @Override
     public long logStartOffset() {
-        return partition.status().positions().logStartOffset();
+        return reads.logStartOffset();
     }
 
     @Override

@@ -24,6 +24,7 @@ import io.varve.simulation.engine.FaultClass;
 import io.varve.simulation.engine.FaultPlanner;
 import io.varve.simulation.engine.NodeClock;
 import io.varve.simulation.engine.SimRandom;
+import io.varve.simulation.mirror.SourceClients;
 import io.varve.simulation.tiering.Conflicts;
 import io.varve.simulation.tiering.TierChecks;
 import io.varve.simulation.tiering.TierReader;
@@ -46,11 +47,10 @@ import java.util.stream.Stream;
  * operator then disables and enables tiering, suspends uploads, or restores deleted topics, live ones or those of another cluster.
  */
 final class TieringTraffic {
-    /** It belongs to the only partition of the offsets topic. */
+    /** It belongs to the first partition of the offsets topic. */
     static final String GROUP = "first";
 
-    private static final String EVENTS = "events";
-    private static final String TABLE = "table";
+    static final String EVENTS = "events";
     private static final String COPY = "copy";
     private static final long MILLI = 1_000_000L;
     private static final int REPLICAS = 3;
@@ -67,9 +67,11 @@ final class TieringTraffic {
     private final TierReader reader;
     private final Conflicts conflicts;
     private final SimProducer producer;
+    private final CutTraffic cuts;
     private final Map<String, SortedMap<String, String>> configs = new TreeMap<>();
     private final SortedMap<String, RemotePrefix> foreign = new TreeMap<>();
     private final boolean recoversQuorum;
+    private final String table;
     private String step = "the set-up";
     private String lastRefusal = "";
     private long restoreBusyUntilNanos;
@@ -80,6 +82,7 @@ final class TieringTraffic {
     TieringTraffic(World world, SimOperator operator, List<Integer> nodes) {
         this.world = world;
         this.operator = operator;
+        this.table = world.plan().shape().mirroring() ? "local-table" : "table";
         this.random = world.random().stream("tiering");
         this.replicas = new SimReplicas(world, nodes, random.stream("replicas"));
         this.recoversQuorum = world.plan().classes().contains(FaultClass.QUORUM_LOSS);
@@ -87,16 +90,18 @@ final class TieringTraffic {
         nodes.forEach(node -> nodeClocks.put(node, world.host(node).process().clock()));
         var clocks = new TierChecks.Clocks(world.scheduler(), world::trueWallMillis, nodeClocks);
         this.checks = new TierChecks(world.checker(), clocks, random.stream("store"), world.plan());
+        checks.setWrittenTopics(List.of(EVENTS, table, COPY));
         this.writer = new TierWriter(checks, replicas, world.scheduler(), random.stream("writer"));
         this.reader = new TierReader(checks, replicas, world.scheduler(), random.stream("reader"));
+        this.cuts = new CutTraffic(world, operator, replicas, checks, writer);
         this.conflicts = new Conflicts(checks, replicas, writer, operator);
         var setup = new ProducerSetup(
                 0, ProducerKind.IDEMPOTENT, EVENTS, nodes, 700 * MILLI, 5, 4_000 * MILLI, 1_000 * MILLI);
         this.producer = new SimProducer(world.newClient(), setup, world.checker());
         nodes.forEach(node -> world.host(node).connect(checks));
         configs.put(EVENTS, eventsConfigs());
-        configs.put(TABLE, commonConfigs());
-        configsOf(TABLE)
+        configs.put(table, commonConfigs());
+        configsOf(table)
                 .putAll(Map.of(
                         "cleanup.policy",
                         "compact",
@@ -156,6 +161,7 @@ final class TieringTraffic {
             producer.start();
             writer.start();
             reader.start();
+            cuts.start();
             commitOffsets();
             if (random.nextInt(3) > 0) {
                 trim();
@@ -172,13 +178,14 @@ final class TieringTraffic {
     }
 
     private void createTopics(Runnable next) {
-        List<String> names = List.of(EVENTS, TABLE, GroupCoordinator.TOPIC);
+        List<String> names = List.of(EVENTS, table, GroupCoordinator.TOPIC);
         until(
                 "the creation of the topics",
                 () -> names.stream().allMatch(name -> image().topic(name).isPresent()),
                 () -> {
                     if (image().topic(GroupCoordinator.TOPIC).isEmpty()) {
-                        operator.createInternalTopic(GroupCoordinator.TOPIC, 1, REPLICAS, 4_000);
+                        int partitions = world.plan().shape().mirroring() ? LinkOperator.GROUP_PARTITIONS : 1;
+                        operator.createInternalTopic(GroupCoordinator.TOPIC, partitions, REPLICAS, 4_000);
                     }
                     configs.forEach((name, wanted) -> {
                         if (image().topic(name).isEmpty()) {
@@ -245,7 +252,7 @@ final class TieringTraffic {
     // ---- the operator
 
     private void play(int goal) {
-        List<String> names = random.pick(List.of(List.of(EVENTS), List.of(TABLE), List.of(EVENTS, TABLE)));
+        List<String> names = random.pick(List.of(List.of(EVENTS), List.of(table), List.of(EVENTS, table)));
         String name = names.get(0);
         SortedMap<String, RemotePrefix> own = new TreeMap<>();
         for (String each : names) {
@@ -267,8 +274,16 @@ final class TieringTraffic {
             case 6 -> delete(names, () -> restore(foreign, ""));
             case 7 -> restore(own.headMap(name + " "), COPY);
             case 8 -> restore(foreign.headMap(name + " "), COPY);
-            default -> finish();
+            default -> restoreMirror();
         }
+    }
+
+    private void restoreMirror() {
+        image().topic(SourceClients.OUTPUT)
+                .filter(TopicImage::isTiered)
+                .ifPresentOrElse(
+                        topic -> restore(new TreeMap<>(Map.of(topic.name(), topic.remotePrefix())), COPY),
+                        this::finish);
     }
 
     private void configure(String name, Map<String, String> changes, Runnable next) {
@@ -417,6 +432,7 @@ final class TieringTraffic {
         producer.stop();
         writer.stop();
         reader.stop();
+        cuts.stop();
     }
 
     int waiting() {
@@ -438,6 +454,7 @@ final class TieringTraffic {
                                     .toList()));
         }
         Violation missing = checks.missing(replicas);
+        missing = missing == null ? cuts.missing() : missing;
         return Stream.ofNullable(missing == null ? reader.unread() : missing).toList();
     }
 

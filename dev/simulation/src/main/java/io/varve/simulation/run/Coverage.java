@@ -102,6 +102,20 @@ final class Coverage {
                         "tiering: manifests recreated in an emptied prefix",
                         "tiering: compacted partitions restored",
                         "tiering: outages outlasted");
+            case COMBINED ->
+                List.of(
+                        "queues: remote reads of tiered topics",
+                        "queues: remote reads of tiered mirrors",
+                        "queues: remote reads of tiered promoted topics",
+                        "queues: remote reads of restored topics",
+                        "queues: deliveries checked after a loss",
+                        "healing: new replicas of tiered topics",
+                        "healing: new replicas of tiered mirrors",
+                        "healing: new replicas of tiered promoted topics",
+                        "healing: new replicas of restored topics",
+                        "healing: new replicas of __queue_state",
+                        "healing: balances verified",
+                        "mirroring: batches copied after an adoption");
             case STALLS ->
                 Stream.concat(
                                 Stream.of(

@@ -12,7 +12,8 @@ enum Mode {
     HEALING,
     MIRRORING,
     TIERING,
-    STALLS;
+    STALLS,
+    COMBINED;
 
     Shape shape(long seed) {
         return switch (this) {
@@ -24,6 +25,7 @@ enum Mode {
             case HEALING -> Shape.HEALING;
             case MIRRORING -> Shape.MIRRORING;
             case TIERING -> Shape.TIERING;
+            case COMBINED -> Shape.COMBINED;
         };
     }
 }

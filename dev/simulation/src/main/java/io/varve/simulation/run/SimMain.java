@@ -81,6 +81,11 @@ public final class SimMain implements Callable<Integer> {
             description = "upload to an object store with faults, read from it, and restore from it")
     private boolean tiering;
 
+    @Option(
+            names = "--combined",
+            description = "short for --tiering --mirroring --queues --healing, which then share their topics")
+    private boolean combined;
+
     @Option(names = "--stalls", description = "inject one lasting fault, and check liveness while it lasts")
     private boolean stalls;
 
@@ -107,14 +112,15 @@ public final class SimMain implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        boolean hasMoreClients = members > 0 || Boolean.TRUE.equals(transactions) || Boolean.TRUE.equals(queues);
-        if (Stream.of(stalls, tiering, mirroring, healing, mqtt, hasMoreClients)
+        boolean hasScenario = combined || tiering || mirroring || healing;
+        boolean hasMoreClients =
+                members > 0 || Boolean.TRUE.equals(transactions) || (Boolean.TRUE.equals(queues) && !hasScenario);
+        if (Stream.of(stalls, mqtt, hasScenario, hasMoreClients)
                         .filter(chosen -> chosen)
                         .count()
                 > 1) {
-            out.println(
-                    "error: --stalls, --tiering, --mirroring, --healing and --mqtt cannot be combined with each other,"
-                            + " or with --members, --transactions or --queues");
+            out.println("error: --stalls and --mqtt run alone, and --combined, --tiering, --mirroring and --healing"
+                    + " can be combined only with each other and with --queues");
             return 2;
         }
         if (plan != null) {
@@ -136,11 +142,11 @@ public final class SimMain implements Callable<Integer> {
         if (stalls) {
             return Shape.forStall(ofSeed);
         }
-        if (tiering) {
-            return Shape.TIERING;
+        if (combined) {
+            return Shape.COMBINED.withQueues(!Boolean.FALSE.equals(queues));
         }
-        if (healing || mirroring) {
-            return healing ? Shape.HEALING : Shape.MIRRORING;
+        if (healing || mirroring || tiering) {
+            return Shape.ofScenarios(healing, mirroring, tiering).withQueues(Boolean.TRUE.equals(queues));
         }
         Shape usual = mqtt ? Shape.MQTT : Shape.usual(ofSeed).withMembers(members);
         return usual.withTransactions(transactions == null ? usual.transactions() : transactions)
@@ -223,7 +229,7 @@ public final class SimMain implements Callable<Integer> {
                 + (transactions == null ? "" : transactions ? " --transactions" : " --no-transactions")
                 + (queues == null ? "" : queues ? " --queues" : " --no-queues") + (mqtt ? " --mqtt" : "")
                 + (healing ? " --healing" : "") + (mirroring ? " --mirroring" : "") + (tiering ? " --tiering" : "")
-                + (stalls ? " --stalls" : ""));
+                + (combined ? " --combined" : "") + (stalls ? " --stalls" : ""));
     }
 
     private static String text(Campaign.Failed failed) {

@@ -116,13 +116,13 @@ public final class TierReader {
         });
     }
 
-    /** Returns a partition that no committed reader has read from its start to its end yet, and starts one; null if there is none. */
+    /** Returns a partition that committed readers have not read from its start to its end yet, and starts the next; null if there is none. */
     public @Nullable Violation unread() {
         Violation missing = null;
         for (TierLog log : checks.liveLogs()) {
             Partition leader = replicas.leader(log.id);
             long start = checks.startOffset(log);
-            long end = log.history.endOffset();
+            long end = log.stableOffset();
             if (log.isCompacted()
                     || checks.hasOnlyDamagedCopy(log)
                     || start >= end
@@ -133,7 +133,13 @@ public final class TierReader {
             missing = new Violation(
                     "L14", log.id, log + " cannot be read from offset " + start + " to " + end + ": " + last);
             if (leader != null && (last == null || last.isClosed)) {
-                var request = new ReadRequest(start, 0, Append.ANY_EPOCH, 1 << 20, 1 << 20, ReadIsolation.COMMITTED);
+                var request = new ReadRequest(
+                        Math.max(start, readToEnd.getOrDefault(log.id, 0L)),
+                        0,
+                        Append.ANY_EPOCH,
+                        1 << 20,
+                        1 << 20,
+                        ReadIsolation.COMMITTED);
                 finalReaders.put(log.id, new Reading(log, leader, request, 0));
             }
         }

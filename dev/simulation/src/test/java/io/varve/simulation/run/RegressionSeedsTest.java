@@ -24,6 +24,7 @@ class RegressionSeedsTest {
             case "healing" -> Shape.HEALING;
             case "mirroring" -> Shape.MIRRORING;
             case "tiering" -> Shape.TIERING;
+            case "combined" -> Shape.COMBINED;
             case "stalls" -> Shape.forStall(seed);
             case "mqtt" -> Shape.MQTT;
             default ->
