@@ -29,7 +29,7 @@ import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Cluster configs, quotas, partition caps and the configs of queues. Its page is not authenticated, so it imports nothing else (C3). <i>Thread-safe.</i> */
+/** Cluster configs, quotas, partition caps and the configs of queues. Without a key its page is not authenticated, so it imports nothing else (C3). <i>Thread-safe.</i> */
 public final class ConfigState extends MetadataKind {
     public static final String NAME = "configs";
 
@@ -60,6 +60,12 @@ public final class ConfigState extends MetadataKind {
     @Override
     public String name() {
         return NAME;
+    }
+
+    /** A forged default could expire the records of new topics, and a forged quota could stop clients. */
+    @Override
+    public boolean needsAuthentication() {
+        return true;
     }
 
     /** A cap can be lower than the number of partitions under it, and would then refuse the copied topics. */

@@ -67,6 +67,16 @@ class ConfigStateTest {
     }
 
     @Test
+    void shouldBeSealedByANodeThatHasAKey() {
+        assertThat(source.broker
+                        .state()
+                        .export(kind(source), ByteString.EMPTY)
+                        .join()
+                        .getSealed())
+                .isNotEmpty();
+    }
+
+    @Test
     void shouldLeaveOutADefaultThatDoesNotFitAndAPromotedQueue() {
         source.image
                 .plus(config(EntityType.CLUSTER, "", "default.replication.factor", "3"))
