@@ -4,10 +4,11 @@
 import argparse
 import json
 import random
+import secrets
 import time
 
 from manual import Procedure
-from systems import RELEASES, Kafka, MirrorMaker, Run, Varve, compare, require, start
+from systems import RELEASES, Kafka, MirrorMaker, Run, Varve, compare, require, start, write_properties
 
 GUIDE, RUNBOOK = "docs/guides/migrate-from-kafka.md", "docs/operations/standby.md"
 LOAD_TOPICS = ("plain", "compressed", "compacted", "trimmed", "transactional", "compacted-transactional")
@@ -91,6 +92,37 @@ def copy_under_kills(run: Run, options: argparse.Namespace) -> None:
     varve.report_errors()
 
 
+def copy_remote_records(run: Run, options: argparse.Namespace) -> None:
+    kafka, varve = Kafka(run, RELEASES[0], 1), Varve(run, "Varve", 1)
+    # After its first remote read, Kafka answers fetches without records and without an error, as for a slow one.
+    quota = {"remote.log.manager.fetch.max.bytes.per.second": 1, "remote.log.manager.fetch.quota.window.num": 3600}
+    kafka.launch(kafka.tiered_storage() | quota)
+    varve.launch()
+    start(run, kafka, varve)
+    configs = ("remote.storage.enable=true", "local.retention.bytes=1", f"segment.bytes={1 << 20}")
+    run.ask("create", kafka.bootstrap, "orders", 2, *configs)
+    run.ask("send", kafka.bootstrap, "orders", 20_000)
+    run.wait("Kafka's uploads", lambda: len(list(kafka.directory.glob("1/data/orders-*/*.log"))) == 2)
+    varve.add_source("old", {"bootstrap.servers": kafka.bootstrap})
+    varve.mirror("create", "old", "--topics", "*", "--no-wait")
+
+    def is_waiting() -> bool:
+        status = varve.mirror("status", "old", succeeds=None, shown=False)
+        require("MISSING_TAIL" not in status, f"the link takes remote records for missing: {status}")
+        return "remote.fetch.max.wait.ms" in status
+
+    run.wait("the link to name the remote store", is_waiting, interval=5)
+    varve.mirror("status", "old", succeeds=None)
+    kafka.stop()
+    write_properties(kafka.directory / "1/server.properties", kafka.settings(1) | kafka.tiered_storage())
+    kafka.start()
+    kafka.await_ready()
+    compare(run, kafka, varve, "orders")
+    varve.mirror("verify", "old", "--full")
+    varve.mirror("promote", "old")
+    varve.report_errors()
+
+
 def migrate(run: Run, options: argparse.Namespace) -> None:
     """One set of applications stops on Kafka, and continues on the link's copy and on MirrorMaker's."""
     kafka, varve, other = Kafka(run, RELEASES[0], 1), Varve(run, "Varve", 1), Varve(run, "Varve-for-MM2", 1)
@@ -149,8 +181,10 @@ def allow_mirroring(run: Run, kafka: Kafka, user: str) -> None:
 
 def fail_over_and_back(run: Run, options: argparse.Namespace) -> None:
     east, west = Varve(run, "east", options.nodes), Varve(run, "west", options.nodes)
+    key = run.directory / "backup.key"
+    key.write_text(secrets.token_urlsafe(32))
     for cluster, source in ((east, west), (west, east)):
-        cluster.launch()
+        cluster.launch({"backup.key.file": str(key)})
         cluster.add_source(source.name, {"bootstrap.servers": source.bootstrap})
     start(run, east, west)
     names = {"east-1:7171": east.servers("grpc"), "west-1:7171": west.servers("grpc")}
@@ -210,8 +244,9 @@ def fail_over_and_back(run: Run, options: argparse.Namespace) -> None:
     switch.run(2, 3)
     compare(run, west, east, *topics)
     await_offsets(run, west, east, "billing")
+    switch.run(4)
     run.ask("load", east.bootstrap, options.rate, options.seed + 2)
-    switch.run(5)
+    await_progress(run, east, "transactional", options.rate)
     switch.finish()
     run.say(f"stopped the clients after {run.ask('load-stop', east.bootstrap)} acknowledged records on east")
     compare(run, east, west, *topics)

@@ -99,6 +99,31 @@ class MirrorCommandsTest {
     }
 
     @Test
+    void shouldFollowAClusterAndWaitForItsStateOnlyIfTheNodesSupportThat() {
+        node.respond(described(link()));
+        assertThat(varve("mirror", "create", "old", "--cluster").err()).contains("feature level 13");
+        var waiting = link();
+        waiting.getStateBuilder().setAgeMs(-1);
+        var done = link();
+        done.getStateBuilder().setAgeMs(2_000);
+        node.respond(
+                DescribeMirrorsResponse.newBuilder().setSupportsCluster(true),
+                CreateMirrorResponse.newBuilder().setCreated(true),
+                described(waiting),
+                described(done));
+
+        assertThat(varve("mirror", "create", "old", "--cluster", "--no-prune").out())
+                .contains("CLUSTER STATE 2s ago");
+        assertThat(((CreateMirrorRequest) node.requests.get(2)).getSettings())
+                .isEqualTo(MirrorSettings.newBuilder()
+                        .addTopics("*")
+                        .addGroups("*")
+                        .setCluster(true)
+                        .setPrune(false)
+                        .build());
+    }
+
+    @Test
     void shouldExitWith10AndNotWaitWhenTheCheckOfCreateFindsAProblem() {
         node.respond(refusedByCheck());
 

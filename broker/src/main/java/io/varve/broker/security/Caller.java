@@ -278,12 +278,19 @@ public final class Caller {
     }
 
     /** While ACLs are enforced, refuses the action unless the client is a super user. */
-    void requireSuperUser(String action) {
+    public void requireSuperUser(String action) {
         if (control != null && control.isEnforcing() && !control.rules().image().isSuper(principal())) {
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_CLUSTER_AUTHORIZATION_FAILED,
                     principal() + " may not " + action + ": only super users may",
                     "authenticate as a super user or, if you can read a node's storage directory, add --owner DIRECTORY");
+        }
+    }
+
+    /** Writes a line about what the client has done to the audit log. */
+    public void audit(String what) {
+        if (control != null) {
+            control.audit().changed(this, what);
         }
     }
 

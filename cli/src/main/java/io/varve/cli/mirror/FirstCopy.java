@@ -15,7 +15,9 @@ final class FirstCopy {
     /** Returns whether waiting longer would copy no further topic. */
     static boolean isOver(MirrorDescription link) {
         return !link.getPauseReason().isEmpty()
-                || (link.getSynced() && link.getTopicsList().stream().noneMatch(FirstCopy::isCopying));
+                || (link.getSynced()
+                        && link.getState().getAgeMs() >= 0
+                        && link.getTopicsList().stream().noneMatch(FirstCopy::isCopying));
     }
 
     static boolean isCopying(MirrorTopicDescription topic) {
@@ -28,6 +30,10 @@ final class FirstCopy {
                 link.getErrorsCount() == 0 ? "" : "; " + link.getErrors(0).getMessage();
         List<MirrorTopicDescription> copying =
                 link.getTopicsList().stream().filter(FirstCopy::isCopying).toList();
+        if (copying.isEmpty() && link.getSynced() && link.hasState()) {
+            String blocker = link.getState().getBlocker();
+            return "copying the cluster state" + (blocker.isEmpty() ? "" : "; " + blocker);
+        }
         if (copying.isEmpty()) {
             return "listing the source's topics" + error;
         }

@@ -53,7 +53,7 @@ final class MirrorAlter extends LinkCommand {
 
     @Override
     protected int run() {
-        AdminCalls calls = connect();
+        AdminCalls calls = connect(settings.needsClusterSupport());
         MirrorSettings before = calls.call(getDescribeMirrorsMethod(), Requests.describeMirrors(link, false))
                 .getLinks(0)
                 .getSettings();

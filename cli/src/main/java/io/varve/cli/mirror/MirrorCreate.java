@@ -31,6 +31,7 @@ import picocli.CommandLine.Option;
         },
         footer = {
             "  varve mirror create old --topics '*'",
+            "  varve mirror create east --cluster",
             "  varve mirror create old --source kafka:9092 --topics 'orders-*' --groups billing",
             "  varve mirror create primary --topics '*' --exclude 'tmp-*' --throttle 50MB/s --no-wait"
         })
@@ -41,10 +42,10 @@ final class MirrorCreate extends LinkCommand {
             names = "--topics",
             paramLabel = "PATTERN",
             split = ",",
-            required = true,
             converter = LinkCommand.Name.class,
             description =
-                    "Copy these topics, also those that the source gets later. A wildcard omits __*, _confluent* and _redpanda*.")
+                    "Copy these topics, also those that the source gets later. A wildcard omits __*, _confluent* and _redpanda*."
+                            + " It is required without --cluster.")
     private List<String> topics = List.of();
 
     @Mixin
@@ -55,10 +56,12 @@ final class MirrorCreate extends LinkCommand {
 
     @Override
     protected int run() {
-        MirrorSettings.Builder wanted = settings.applyTo(
-                SettingsOptions.EVERYTHING.toBuilder().clearTopics().build(), topics);
+        if (topics.isEmpty() && !settings.isCluster()) {
+            throw CommandFailure.usage("a link needs --topics or --cluster", "select all topics with --topics '*'");
+        }
+        MirrorSettings.Builder wanted = settings.applyTo(SettingsOptions.EVERYTHING, topics);
         var request = CreateMirrorRequest.newBuilder().setName(link).setSettings(wanted);
-        AdminCalls calls = connect();
+        AdminCalls calls = connect(settings.needsClusterSupport());
         CreateMirrorResponse response = calls.call(getCreateMirrorMethod(), request.build());
         String check = response.hasCheck() ? MirrorReport.check(response.getCheck()) : "";
         if (response.getCheck().getProblemsCount() > 0) {

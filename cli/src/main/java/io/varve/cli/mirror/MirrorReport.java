@@ -44,6 +44,11 @@ final class MirrorReport {
         text.append(line("CHECKPOINT " + age(link.getCheckpointAgeMs())
                 + (link.getCheckpointAgeMs() < 0 ? "" : ", with " + Units.counted(link.getGroups(), "group"))
                 + (link.getCheckpointBlocker().isEmpty() ? "" : "; " + link.getCheckpointBlocker())));
+        if (link.hasState()) {
+            String blocker = link.getState().getBlocker();
+            text.append(line(
+                    "CLUSTER STATE " + age(link.getState().getAgeMs()) + (blocker.isEmpty() ? "" : "; " + blocker)));
+        }
         if (link.getPromotedGroupsCount() > 0) {
             text.append(line("PROMOTED " + named(link.getPromotedGroupsList(), "group")));
         }
@@ -60,6 +65,8 @@ final class MirrorReport {
                         topic.getPauseReason().isEmpty() && !topic.getMessage().isEmpty())
                 .forEach(topic -> text.append(line("note: topic " + topic.getName() + ": " + topic.getMessage())));
         text.append(findings("skipped", link.getSkippedList()));
+        text.append(findings("not copied", link.getNotCopiedList()));
+        text.append(findings("leftover", link.getLeftoversList()));
         link.getNoticesList()
                 .forEach(one -> text.append(finding("notice", one.getReason(), one.getMessage(), one.getNextStep())));
         link.getProblemsList()
@@ -75,7 +82,8 @@ final class MirrorReport {
                         : "   EXCLUDE " + String.join(",", settings.getExcludedTopicsList()))
                 + "   GROUPS " + Table.orDash(String.join(",", settings.getGroupsList()))
                 + (throttle == 0 ? "" : "   THROTTLE " + Units.humanBytes(throttle) + "/s")
-                + (settings.getAdopt() ? "   ADOPT" : "")
+                + (settings.getAdopt() ? "   ADOPT" : "") + (settings.getCluster() ? "   WHOLE CLUSTER" : "")
+                + (settings.getPrune() ? "   PRUNE" : "")
                 + new TreeMap<>(settings.getConfigsMap())
                         .entrySet().stream()
                                 .map(config -> "   CONFIG " + config)

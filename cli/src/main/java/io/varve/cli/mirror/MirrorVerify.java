@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
         description = {
             "Compare mirror topics with the source.",
             "The command compares configs, committed offsets, and the committed records in the last MiB of each partition. It lists"
-                    + " the first 1,000 differences. The exit code is 10 if there is one."
+                    + " the first 1,000 differences, including copied ACLs and groups that the source no longer has. The exit code is 10 if there is one."
         },
         footer = {"  varve mirror verify old", "  varve mirror verify old --topics orders --full"})
 final class MirrorVerify extends LinkCommand {

@@ -63,6 +63,29 @@ final class SettingsOptions {
             description = "Continue demoted local topics as mirrors of the source's topics, instead of skipping them.")
     private boolean adopt;
 
+    @Option(
+            names = "--cluster",
+            negatable = true,
+            description =
+                    "Follow a whole Varve cluster: also its users, ACLs, quotas, configs, schemas and MQTT state, with removals."
+                            + " Both clusters need the same backup.key.file, and the link must log in as a super user.")
+    private @Nullable Boolean cluster;
+
+    @Option(
+            names = "--prune",
+            negatable = true,
+            description = "Remove the groups and queues that the link copied when the source no longer has them.")
+    private @Nullable Boolean prune;
+
+    boolean isCluster() {
+        return Boolean.TRUE.equals(cluster);
+    }
+
+    /** Returns whether an option is given that older nodes would ignore. */
+    boolean needsClusterSupport() {
+        return isCluster() || Boolean.TRUE.equals(prune);
+    }
+
     /** Returns the settings with the given options in place of their values. */
     MirrorSettings.Builder applyTo(MirrorSettings base, List<String> topics) {
         if (noGroups && !groups.isEmpty()) {
@@ -81,6 +104,12 @@ final class SettingsOptions {
         }
         if (noGroups || !groups.isEmpty()) {
             settings.clearGroups().addAllGroups(groups);
+        }
+        if (cluster != null) {
+            settings.setCluster(cluster);
+        }
+        if (prune != null) {
+            settings.setPrune(prune);
         }
         if (bytesPerSecond != null) {
             settings.setThrottleBytesPerSecond(bytesPerSecond);

@@ -81,11 +81,11 @@ function topics(one, query) {
   return [table("Topics", rows, columns, "stacked"), pager];
 }
 
-function skipped(all) {
+function findings(title, all) {
   const columns = { Subject: (one) => verbatim(one.subject), Reason: (one) => sentence(one.message) };
   return section(
-    "Not copied",
-    table("Not copied", all.slice(0, ROWS), columns, "stacked brief"),
+    title,
+    table(title, all.slice(0, ROWS), columns, "stacked brief"),
     all.length > ROWS && h("p", null, h("code", null, "varve mirror status"), ` lists all ${count(all.length)}.`),
   );
 }
@@ -95,12 +95,14 @@ export async function mirrorPage(query) {
   const { error, links } = await unlessDenied("DescribeMirrors", { name: query.name });
   if (error) return denied("links", error);
   const [one] = links;
+  const missing = [...one.skipped, ...one.notCopied];
   return [
     facts({
       State: linkState(one),
       Lag: lag(one),
       Rate: copyRate(one),
       "Checkpoint age": age(one.checkpointAgeMs),
+      ...(one.state && { "Cluster state age": age(one.state.ageMs) }),
       Groups: count(one.groups),
       "Paused topics": count(pausedTopics(one).length),
     }),
@@ -115,6 +117,7 @@ export async function mirrorPage(query) {
       h("p", null, h("strong", null, "Next checkpoint: "), h("bdi", null, one.checkpointBlocker)),
     why(one),
     section("Topics", topics(one, query)),
-    one.skipped.length > 0 && skipped(one.skipped),
+    missing.length > 0 && findings("Not copied", missing),
+    one.leftovers.length > 0 && findings("Not on the source", one.leftovers),
   ];
 }

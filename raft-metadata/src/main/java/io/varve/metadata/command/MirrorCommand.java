@@ -2,6 +2,7 @@
 package io.varve.metadata.command;
 
 import io.varve.metadata.image.LinkSpec;
+import io.varve.metadata.image.MetadataRecord.CopiedRecord;
 import io.varve.metadata.image.TopicMode.Pause;
 import java.util.List;
 import java.util.UUID;
@@ -87,6 +88,14 @@ public sealed interface MirrorCommand extends CommandBody.OfMirror {
     record StoreMirrorProgress(String link, long version, List<TopicProgress> topics) implements OfLink {
         public StoreMirrorProgress {
             topics = List.copyOf(topics);
+        }
+    }
+
+    /** Stores what a link has copied (X27). Without a change, it only tests the version (X28). */
+    record StoreCopied(CopiedRecord change, long version) implements OfLink {
+        @Override
+        public String link() {
+            return change.link();
         }
     }
 

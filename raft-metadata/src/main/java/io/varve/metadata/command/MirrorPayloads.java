@@ -15,6 +15,7 @@ import io.varve.proto.metadata.v1.Promote;
 import io.varve.proto.metadata.v1.ResumeMirrorTopics;
 import io.varve.proto.metadata.v1.SetLink;
 import io.varve.proto.metadata.v1.SetReadOnly;
+import io.varve.proto.metadata.v1.StoreCopied;
 import io.varve.proto.metadata.v1.StoreMirrorProgress;
 import io.varve.proto.metadata.v1.SyncMirrorTopics;
 import java.util.List;
@@ -166,6 +167,18 @@ public final class MirrorPayloads {
             payload -> {
                 var in = SetReadOnly.parseFrom(payload);
                 return new MirrorCommand.SetReadOnly(ids(in.getTopicIdsList()), in.getReadOnly(), in.getNowMs());
+            });
+
+    public static final BodyCodec<MirrorCommand.StoreCopied> STORE_COPIED = new BodyCodec<>(
+            CommandType.COMMAND_TYPE_STORE_COPIED,
+            MirrorCommand.StoreCopied.class,
+            c -> StoreCopied.newBuilder()
+                    .setChange(MirrorCodec.copied(c.change()))
+                    .setVersion(c.version())
+                    .build(),
+            payload -> {
+                var in = StoreCopied.parseFrom(payload);
+                return new MirrorCommand.StoreCopied(MirrorCodec.copied(in.getChange()), in.getVersion());
             });
 
     private MirrorPayloads() {}

@@ -13,6 +13,8 @@ import java.util.TreeMap;
  * @param configs topic configs that every mirror topic gets in place of the source's (X15)
  * @param throttleBytesPerSecond the limit for each node, or 0 for none
  * @param adopt whether selected read-only topics become mirrors (X23)
+ * @param cluster whether the link copies the cluster state too (X26), which implies {@code prune}
+ * @param prune whether the link removes the groups and queues that the source no longer has (X27)
  */
 public record LinkSpec(
         List<String> bootstrap,
@@ -20,13 +22,30 @@ public record LinkSpec(
         Selection groups,
         SortedMap<String, String> configs,
         long throttleBytesPerSecond,
-        boolean adopt) {
+        boolean adopt,
+        boolean cluster,
+        boolean prune) {
 
     private static final List<String> OMITTED_PREFIXES = List.of("__", "_confluent", "_redpanda");
 
     public LinkSpec {
         bootstrap = List.copyOf(bootstrap);
         configs = Collections.unmodifiableSortedMap(new TreeMap<>(configs));
+    }
+
+    public LinkSpec(
+            List<String> bootstrap,
+            Selection topics,
+            Selection groups,
+            SortedMap<String, String> configs,
+            long throttleBytesPerSecond,
+            boolean adopt) {
+        this(bootstrap, topics, groups, configs, throttleBytesPerSecond, adopt, false, false);
+    }
+
+    /** Returns the feature level that these settings need. */
+    public int level() {
+        return cluster || prune ? FeatureRange.CLUSTER_COPIES : FeatureRange.MIRRORING;
     }
 
     /** The names that match a pattern of {@code include} and none of {@code exclude}. In a pattern, {@code *} stands for any text. */

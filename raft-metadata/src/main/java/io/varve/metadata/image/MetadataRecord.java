@@ -176,10 +176,23 @@ public sealed interface MetadataRecord {
         }
     }
 
+    /** Changes a link's {@link CopiedItems}. */
+    record CopiedRecord(String link, String kind, List<Long> added, List<Long> removed, long stateMillis)
+            implements OfLinks {
+        public static CopiedRecord ofTime(String link, long stateMillis) {
+            return new CopiedRecord(link, "", List.of(), List.of(), stateMillis);
+        }
+
+        @Override
+        public PSortedMap<String, MirrorLink> in(PSortedMap<String, MirrorLink> links) {
+            return links.plus(link, existing(links, link).with(this));
+        }
+    }
+
     private static MirrorLink existing(PSortedMap<String, MirrorLink> links, String name) {
         var link = links.get(name);
         if (link == null) {
-            throw new IllegalArgumentException("a promotion belongs to the unknown link " + name);
+            throw new IllegalArgumentException("a record belongs to the unknown link " + name);
         }
         return link;
     }

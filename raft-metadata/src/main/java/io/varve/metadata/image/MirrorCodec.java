@@ -2,6 +2,7 @@
 package io.varve.metadata.image;
 
 import io.varve.metadata.image.LinkSpec.Selection;
+import io.varve.metadata.image.MetadataRecord.CopiedRecord;
 import io.varve.metadata.image.MetadataRecord.LinkRecord;
 import io.varve.metadata.image.MetadataRecord.LinkRemovedRecord;
 import io.varve.metadata.image.MetadataRecord.OfLinks;
@@ -73,6 +74,8 @@ public final class MirrorCodec {
             r.pause().ifPresent(link::setPause);
         } else if (fact instanceof LinkRemovedRecord r) {
             out.setLinkRemoved(r.name());
+        } else if (fact instanceof CopiedRecord r) {
+            out.setCopied(copied(r));
         } else if (fact instanceof PromotedTopicRecord r) {
             out.getPromotedTopicBuilder()
                     .setLink(r.link())
@@ -99,6 +102,8 @@ public final class MirrorCodec {
                     link.hasPause() ? Optional.of(link.getPause()) : Optional.empty());
         } else if (in.hasLinkRemoved()) {
             return new LinkRemovedRecord(in.getLinkRemoved());
+        } else if (in.hasCopied()) {
+            return copied(in.getCopied());
         } else if (in.hasPromotedTopic()) {
             var topic = in.getPromotedTopic();
             var promotion = new Promotion(
@@ -112,6 +117,25 @@ public final class MirrorCodec {
                 in.getPromotedGroup().getLink(), in.getPromotedGroup().getGroup());
     }
 
+    public static io.varve.proto.metadata.v1.CopiedRecord copied(CopiedRecord r) {
+        return io.varve.proto.metadata.v1.CopiedRecord.newBuilder()
+                .setLink(r.link())
+                .setKind(r.kind())
+                .addAllAdded(r.added())
+                .addAllRemoved(r.removed())
+                .setStateMs(r.stateMillis())
+                .build();
+    }
+
+    public static CopiedRecord copied(io.varve.proto.metadata.v1.CopiedRecord in) {
+        return new CopiedRecord(
+                in.getLink(),
+                in.getKind(),
+                List.copyOf(in.getAddedList()),
+                List.copyOf(in.getRemovedList()),
+                in.getStateMs());
+    }
+
     public static LinkSettings spec(LinkSpec spec) {
         return LinkSettings.newBuilder()
                 .addAllBootstrap(spec.bootstrap())
@@ -122,6 +146,8 @@ public final class MirrorCodec {
                 .addAllConfigs(RecordCodec.configs(spec.configs()))
                 .setThrottleBytesPerSecond(spec.throttleBytesPerSecond())
                 .setAdopt(spec.adopt())
+                .setCluster(spec.cluster())
+                .setPrune(spec.prune())
                 .build();
     }
 
@@ -132,7 +158,9 @@ public final class MirrorCodec {
                 new Selection(in.getGroupsList(), in.getExcludedGroupsList()),
                 RecordCodec.configs(in.getConfigsList()),
                 in.getThrottleBytesPerSecond(),
-                in.getAdopt());
+                in.getAdopt(),
+                in.getCluster(),
+                in.getPrune());
     }
 
     public static MirrorPause pause(Pause pause) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.image;
 
+import io.varve.metadata.image.MetadataRecord.CopiedRecord;
 import io.varve.metadata.image.MetadataRecord.LinkRecord;
 import io.varve.metadata.image.MetadataRecord.PromotedGroupRecord;
 import io.varve.metadata.image.MetadataRecord.PromotedTopicRecord;
@@ -31,7 +32,8 @@ public record MirrorLink(
         LinkSpec spec,
         Optional<String> pause,
         PSortedMap<String, Promotion> promotedTopics,
-        PSortedSet<String> promotedGroups) {
+        PSortedSet<String> promotedGroups,
+        CopiedItems copied) {
 
     public static final int MAX_LINKS = 8;
 
@@ -61,6 +63,16 @@ public record MirrorLink(
         return pause.isPresent();
     }
 
+    /** Returns whether the link copies the cluster state, which the promotion of any topic ends (X28). */
+    public boolean followsCluster() {
+        return spec.cluster() && promotedTopics.isEmpty();
+    }
+
+    /** Returns whether the link removes what it copied and the source no longer has (X27, X28). */
+    public boolean prunes() {
+        return (spec.cluster() || spec.prune()) && promotedTopics.isEmpty();
+    }
+
     /** Returns whether the link should have a mirror of this source topic. */
     public boolean copiesTopic(String topic) {
         return spec.selectsTopic(topic) && !promotedTopics.containsKey(topic);
@@ -68,7 +80,9 @@ public record MirrorLink(
 
     /** Returns whether the source owns this group's offsets for the link's mirror topics (X17). */
     public boolean copiesGroup(String group) {
-        return spec.groups().contains(group) && !promotedGroups.contains(group);
+        // Q13: without the progress of its redrives, a copied queue would repeat them.
+        String queue = group.endsWith(".redrive") ? group.substring(0, group.lastIndexOf('.')) : group;
+        return (spec.groups().contains(group) || spec.groups().contains(queue)) && !promotedGroups.contains(group);
     }
 
     /** Returns the partitions that count against {@link #MAX_PARTITIONS}. It visits every topic. */
@@ -97,11 +111,25 @@ public record MirrorLink(
                 link.spec(),
                 link.pause(),
                 before.map(MirrorLink::promotedTopics).orElseGet(TreePMap::empty),
-                before.map(MirrorLink::promotedGroups).orElseGet(TreePSet::empty));
+                before.map(MirrorLink::promotedGroups).orElseGet(TreePSet::empty),
+                before.map(MirrorLink::copied).orElse(CopiedItems.NONE));
     }
 
     MirrorLink with(PSortedMap<String, Promotion> topics, PSortedSet<String> groups) {
-        return new MirrorLink(name, createdIndex, version, sourceClusterId, spec, pause, topics, groups);
+        return new MirrorLink(name, createdIndex, version, sourceClusterId, spec, pause, topics, groups, copied);
+    }
+
+    MirrorLink with(CopiedRecord change) {
+        return new MirrorLink(
+                name,
+                createdIndex,
+                version,
+                sourceClusterId,
+                spec,
+                pause,
+                promotedTopics,
+                promotedGroups,
+                copied.with(change));
     }
 
     List<MetadataRecord> records() {
@@ -109,6 +137,7 @@ public record MirrorLink(
         records.add(record(version, pause));
         promotedTopics.forEach((topic, promotion) -> records.add(new PromotedTopicRecord(name, topic, promotion)));
         promotedGroups.forEach(group -> records.add(new PromotedGroupRecord(name, group)));
+        records.addAll(copied.records(name));
         return records;
     }
 }

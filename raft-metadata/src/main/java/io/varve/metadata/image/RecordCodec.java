@@ -157,7 +157,7 @@ public final class RecordCodec {
                         configs(in.getEntityConfig().getConfigsList()));
             case TOPIC_MODE -> MirrorCodec.decode(in.getTopicMode());
             case TOPIC_REMOTE, REMOTE_STORE, REMOVED_PREFIX, PREFIX_PURGED -> RemoteCodec.decode(in);
-            case LINK, LINK_REMOVED, PROMOTED_TOPIC, PROMOTED_GROUP -> MirrorCodec.decode(in);
+            case LINK, LINK_REMOVED, PROMOTED_TOPIC, PROMOTED_GROUP, COPIED -> MirrorCodec.decode(in);
             case MQTT_ROUTE, MQTT_ROUTE_REMOVED, MQTT_ROUTES_VERSION -> MqttRouteCodec.decode(in);
             case SECURITY, USER, USER_REMOVED, RULE, RULE_REMOVED, QUOTA, REVOKED_CERTIFICATE ->
                 SecurityCodec.decode(in);

@@ -2,6 +2,7 @@
 package io.varve.metadata.machine;
 
 import static io.varve.metadata.image.FeatureRange.ACCESS;
+import static io.varve.metadata.image.FeatureRange.CLUSTER_COPIES;
 import static io.varve.metadata.image.FeatureRange.DATA_LOSS_NOTICES;
 import static io.varve.metadata.image.FeatureRange.ENTITY_CONFIGS;
 import static io.varve.metadata.image.FeatureRange.MIRRORING;
@@ -77,7 +78,11 @@ public final class CommandTable {
             row(TopicPayloads.CREATE_PARTITIONS, anyLevel(), anyNode(), TopicCommands::createPartitions),
             row(TopicPayloads.ALTER_CONFIGS, anyLevel(), anyNode(), ConfigCommands::alter),
             row(TopicPayloads.ALTER_GROUP_CONFIGS, level(QUEUES), anyNode(), GroupConfigCommands::alter),
-            row(TopicPayloads.ALTER_ENTITY_CONFIGS, level(ENTITY_CONFIGS), anyNode(), EntityConfigCommands::alter),
+            row(
+                    TopicPayloads.ALTER_ENTITY_CONFIGS,
+                    c -> EntityConfigCommands.enablesTiering(c) ? CLUSTER_COPIES : ENTITY_CONFIGS,
+                    anyNode(),
+                    EntityConfigCommands::alter),
             // The state of partitions
             row(PartitionPayloads.ALTER_PARTITION, anyLevel(), only(AlterPartition::leader), PartitionCommands::alter),
             row(
@@ -104,7 +109,7 @@ public final class CommandTable {
             row(MqttPayloads.REMOVE_MQTT_ROUTE, level(MQTT), anyNode(), MqttRouteCommands::remove),
             row(MqttPayloads.CREATE_DEFAULT_MQTT_ROUTE, level(MQTT), anyNode(), MqttRouteCommands::createDefault),
             // Mirror links and topic modes
-            row(MirrorPayloads.SET_LINK, level(MIRRORING), anyNode(), LinkCommands::set),
+            row(MirrorPayloads.SET_LINK, c -> c.spec().level(), anyNode(), LinkCommands::set),
             row(MirrorPayloads.PAUSE_LINK, level(MIRRORING), anyNode(), onLink(LinkCommands::pause)),
             row(MirrorPayloads.DELETE_LINK, level(MIRRORING), anyNode(), onLink(LinkCommands::delete)),
             row(MirrorPayloads.SYNC_MIRROR_TOPICS, level(MIRRORING), anyNode(), onLink(MirrorTopicSync::execute)),
@@ -115,6 +120,7 @@ public final class CommandTable {
                     level(MIRRORING),
                     anyNode(),
                     onLink(TopicModeCommands::storeProgress)),
+            row(MirrorPayloads.STORE_COPIED, level(CLUSTER_COPIES), anyNode(), onLink(LinkCommands::storeCopied)),
             row(MirrorPayloads.PROMOTE, level(MIRRORING), anyNode(), onLink(TopicModeCommands::promote)),
             row(MirrorPayloads.SET_READ_ONLY, level(MIRRORING), anyNode(), TopicModeCommands::setReadOnly),
             // Restores and purges

@@ -168,7 +168,8 @@ public final class FeatureLevels {
                         UPGRADE));
     }
 
-    private static Optional<MetadataError> below(MetadataImage image, int needed) {
+    /** Returns why the cluster cannot use what needs this level yet; empty if it can. */
+    public static Optional<MetadataError> below(MetadataImage image, int needed) {
         return image.featureLevel() < needed
                 ? refuse(
                         "the cluster is at feature level " + image.featureLevel() + ", but this operation needs level "

@@ -8,6 +8,7 @@ import io.varve.metadata.command.MirrorCommand.SetLink;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.CommandResult.Done;
 import io.varve.metadata.image.CommandResult.Rejected;
+import io.varve.metadata.image.CopiedItems;
 import io.varve.metadata.image.LinkSpec;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
@@ -137,7 +138,9 @@ public final class LinkCommands {
 
     /** Returns why a link cannot have this name or these settings, or empty if it can. */
     public static Optional<MetadataError> refusal(MetadataImage image, String name, LinkSpec spec) {
-        return nameRefusal(name).or(() -> specRefusal(image, "mirror link " + name, spec));
+        return nameRefusal(name)
+                .or(() -> FeatureLevels.below(image, spec.level()))
+                .or(() -> specRefusal(image, "mirror link " + name, spec));
     }
 
     private static Optional<MetadataError> specRefusal(MetadataImage image, String link, LinkSpec spec) {
@@ -190,6 +193,20 @@ public final class LinkCommands {
             draft.emit(link.record(
                     draft.context().index(),
                     c.paused() ? Optional.of("an operator paused the link") : Optional.empty()));
+        }
+        return new Done();
+    }
+
+    static CommandResult storeCopied(Draft draft, MirrorLink link, MirrorCommand.StoreCopied c) {
+        CopiedItems next = link.copied().with(c.change());
+        if (next.size() > CopiedItems.MAX_ITEMS) {
+            return new Rejected(invalid(
+                    "mirror link " + link.name() + " would remember " + next.size() + " copied items, and the limit is "
+                            + CopiedItems.MAX_ITEMS,
+                    "repeat the command"));
+        }
+        if (!next.equals(link.copied())) {
+            draft.emit(c.change());
         }
         return new Done();
     }

@@ -12,9 +12,12 @@ import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandBody.MoveKind;
 import io.varve.metadata.command.MetadataCommand;
+import io.varve.metadata.command.MirrorCommand;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.EntityType;
+import io.varve.metadata.image.LinkSpec;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.MetadataRecord.CopiedRecord;
 import io.varve.metadata.image.MqttRoute;
 import io.varve.metadata.image.Slowness;
 import io.varve.metadata.image.Slowness.Cause;
@@ -84,7 +87,21 @@ class CommandTableTest {
                 acls(Resource.RESOURCE_MQTT_TOPIC, Resource.RESOURCE_SUBJECT),
                 new CommandBody.SetQuota("User:a", OptionalLong.of(0), OptionalLong.empty()),
                 new CommandBody.SetQuota("User:a", OptionalLong.empty(), OptionalLong.of(1000)),
-                new CommandBody.RevokeCertificate("1f"));
+                new CommandBody.RevokeCertificate("1f"),
+                new MirrorCommand.SetLink(
+                        "east",
+                        0,
+                        "id",
+                        new LinkSpec(
+                                List.of(),
+                                LinkSpec.Selection.ALL,
+                                LinkSpec.Selection.ALL,
+                                new TreeMap<>(),
+                                0,
+                                false,
+                                true,
+                                true)),
+                new MirrorCommand.StoreCopied(new CopiedRecord("east", "access", List.of(1L), List.of(-2L), 3), 4));
     }
 
     @Test

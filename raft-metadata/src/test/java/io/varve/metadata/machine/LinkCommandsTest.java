@@ -22,6 +22,7 @@ import io.varve.metadata.command.CommandBody.CreatePartitions;
 import io.varve.metadata.command.CommandBody.DeleteTopics;
 import io.varve.metadata.command.CommandBody.Placement;
 import io.varve.metadata.command.CommandBody.TopicToDelete;
+import io.varve.metadata.command.MirrorCommand;
 import io.varve.metadata.command.MirrorCommand.DeleteLink;
 import io.varve.metadata.command.MirrorCommand.PauseLink;
 import io.varve.metadata.command.MirrorCommand.SetLink;
@@ -29,18 +30,23 @@ import io.varve.metadata.command.MirrorCommand.SetReadOnly;
 import io.varve.metadata.command.MirrorCommand.SourceTopic;
 import io.varve.metadata.command.MirrorCommand.SyncMirrorTopics;
 import io.varve.metadata.image.CommandResult.TopicResult;
+import io.varve.metadata.image.CopiedItems;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.LinkSpec;
 import io.varve.metadata.image.LinkSpec.Selection;
 import io.varve.metadata.image.MetadataError;
+import io.varve.metadata.image.MetadataRecord.CopiedRecord;
 import io.varve.metadata.image.MirrorLink;
 import io.varve.metadata.image.TopicMode;
 import io.varve.proto.v1.ErrorReason;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -240,6 +246,22 @@ class LinkCommandsTest extends MirrorWorld {
 
         applyTwice(new PauseLink("old", false));
         mirror("t");
+    }
+
+    @Test
+    void shouldRememberCopiedItemsFromTheirLevelAndUpToTheLimit() {
+        var time = new MirrorCommand.StoreCopied(CopiedRecord.ofTime("old", 5), link().version());
+        refused(time, ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION);
+        world.atLevel(FeatureRange.CLUSTER_COPIES);
+        applyTwice(time);
+        Set<Long> items = LongStream.range(0, 200_000).boxed().collect(Collectors.toSet());
+        var changes = link().copied().changesTo("old", "access", items);
+        assertThat(changes.stream().mapToInt(change -> change.added().size()).sum())
+                .isEqualTo(CopiedItems.MAX_ITEMS);
+        changes.subList(0, 2).forEach(change -> applyTwice(new MirrorCommand.StoreCopied(change, link().version())));
+        applyTwice(new PauseLink("old", true));
+        refused(time, ERROR_REASON_INVALID_UPDATE_VERSION);
+        assertThat(link().copied().size()).isEqualTo(10_000);
     }
 
     @Test

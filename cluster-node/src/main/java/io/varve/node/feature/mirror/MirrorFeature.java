@@ -86,19 +86,20 @@ public final class MirrorFeature implements Feature {
                 node.router().peers(),
                 node::image,
                 () -> BatchLimit.smallest(node.image(), broker.node()).bytes(),
-                node.config().storage().directory().toFile()::getUsableSpace);
+                node.config().storage().directory().toFile()::getUsableSpace,
+                broker.state());
         var verify =
                 new LinkVerifier(broker, sources, node::replica, link -> new BrokerTaskPort(started.context(), link));
         verifier = verify;
-        var acls = new AclCopy(broker);
+        var acls = new AclCopy(broker, node.controller());
         var comparisons = new LinkOperations.Comparisons(
                 (caller, request) -> {
                     started.requireMemory();
                     return check.check(request);
                 },
-                (caller, request) -> verify.verify(request),
+                (caller, request) -> tasks.withLeftovers(request, verify.verify(request)),
                 (caller, request) ->
-                        started.withSource(request.getName(), source -> acls.run(caller, source, request.getApply())));
+                        started.withSource(request.getName(), source -> acls.run(caller, source, request)));
         serveClients(broker, new LinkOperations(tasks, comparisons, node.audit()::changed));
 
         node.serve(binder(MirrorProgressServiceGrpc.getServiceDescriptor())

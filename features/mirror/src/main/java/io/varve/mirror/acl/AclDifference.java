@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mirror.acl;
 
+import static io.varve.broker.state.AccessState.key;
+
+import io.varve.broker.state.AccessState;
 import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.access.ClientPrincipal;
 import io.varve.metadata.image.EntityType;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.MirrorLink;
 import io.varve.metadata.machine.SecurityCommands;
 import io.varve.mirror.api.Findings;
+import io.varve.mirror.api.Provenance;
 import io.varve.mirror.api.SourceAcl;
 import io.varve.proto.AclWords;
 import io.varve.proto.v1.MirrorFinding;
@@ -26,7 +31,10 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /** Compares a source's ACLs with this cluster's (X19). <i>Pure.</i> */
-final class AclDifference {
+public final class AclDifference {
+    /** The kind under which a link remembers its ACLs. A link that later follows the whole cluster finds them there. */
+    public static final String KIND = AccessState.NAME;
+
     private static final Map<String, Resource> RESOURCES = Map.of(
             "CLUSTER", Resource.RESOURCE_CLUSTER,
             "TOPIC", Resource.RESOURCE_TOPIC,
@@ -46,6 +54,9 @@ final class AclDifference {
     final SortedSet<String> missingUsers = new TreeSet<>();
     int present;
 
+    /** The local ACLs that the source has too. */
+    final SortedSet<AclEntry> shared = new TreeSet<>();
+
     private final MetadataImage image;
 
     AclDifference(MetadataImage image, Collection<SourceAcl> acls, Collection<String> scramUsers) {
@@ -55,7 +66,33 @@ final class AclDifference {
         missingUsers.removeIf(image.security().users()::containsKey);
     }
 
+    /** Returns the local ACLs that the source lacks, with the ALLOWs first (X27). Kafka's protocol does not list those for MQTT and subjects. */
+    List<AclEntry> extra() {
+        return image.security().rules().stream()
+                .filter(acl -> RESOURCES.containsValue(acl.resource()) && !shared.contains(acl))
+                .sorted(Comparator.comparing(AclEntry::allows).reversed())
+                .toList();
+    }
+
+    static long hash(AclEntry acl) {
+        return Provenance.hash(key(acl));
+    }
+
+    /** Reports the local ACLs that are not among those of the source. */
+    public static void report(MetadataImage image, MirrorLink link, List<SourceAcl> acls, Findings found) {
+        for (AclEntry acl : new AclDifference(image, acls, List.of()).extra()) {
+            found.add(
+                    link.copied().of(KIND).contains(hash(acl))
+                            ? Provenance.removed(
+                                    "state=" + KIND,
+                                    key(acl),
+                                    "remove it with varve mirror acls " + link.name() + " --apply --prune")
+                            : Provenance.onlyHere("state=" + KIND, key(acl)));
+        }
+    }
+
     private void compare(SourceAcl acl) {
+        convert(acl).filter(image.security().rules()::contains).ifPresent(shared::add);
         if (isFence(acl)) {
             skipped.add(finding(
                     "FENCING_ACL",

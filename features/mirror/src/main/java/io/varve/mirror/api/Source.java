@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mirror.api;
 
+import com.google.protobuf.ByteString;
+import io.varve.proto.state.v1.StatePage;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +25,8 @@ public interface Source {
     /** The offset of a partition that {@link #listOffsets} returns. */
     enum OffsetKind {
         LOG_START,
+        /** The first offset that is not only in the source's remote store. Kafka reports it from release 3.5. */
+        LOCAL_START,
         HIGH_WATERMARK,
         LAST_STABLE
     }
@@ -77,4 +81,15 @@ public interface Source {
 
     /** Returns the start offsets of each share group (X18), with empty metadata. A group that does not exist has none. */
     CompletableFuture<Map<String, Answer<List<GroupOffset>>>> shareStartOffsets(Collection<String> groups);
+
+    /** Returns all ACLs. It fails as {@code ACLS_DISABLED} if the source has no authorizer. */
+    default CompletableFuture<Answer<List<SourceAcl>>> acls() {
+        return CompletableFuture.completedFuture(
+                Answer.failed(SourceFailure.Reason.ACLS_DISABLED, "the source has no ACLs"));
+    }
+
+    /** Returns a page of a Varve source's cluster state, as it was exported (X26). */
+    default CompletableFuture<Answer<StatePage>> state(String kind, ByteString cursor) {
+        return CompletableFuture.completedFuture(Answer.failed(SourceState.UNSUPPORTED));
+    }
 }

@@ -21,6 +21,8 @@ public record SourceFailure(Reason reason, String message) {
         AUTHENTICATION_FAILED,
         /** The link's principal lacks a permission, which the message names. */
         NOT_AUTHORIZED,
+        /** This node's backup key is missing, or does not open the source's state (X26). */
+        WRONG_KEY,
         /** A broker reported another cluster id than the link's (X3). */
         WRONG_CLUSTER,
         /** The response is not valid in Kafka's protocol. */

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mirror.check;
 
+import com.google.protobuf.ByteString;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.peer.PeerCalls;
+import io.varve.broker.state.ClusterState;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.LinkSpec;
 import io.varve.metadata.image.MetadataImage;
@@ -12,6 +14,7 @@ import io.varve.mirror.api.Answer;
 import io.varve.mirror.api.Findings;
 import io.varve.mirror.api.SourceFailure;
 import io.varve.mirror.api.SourceMetadata;
+import io.varve.mirror.api.SourceState;
 import io.varve.mirror.link.LinkDescriptions;
 import io.varve.mirror.source.BlockingSource;
 import io.varve.mirror.source.KafkaSources;
@@ -54,6 +57,7 @@ public final class LinkCheck {
     private final Supplier<MetadataImage> image;
     private final IntSupplier maxBatchBytes;
     private final LongSupplier freeBytes;
+    private final ClusterState state;
     private final ThreadFactory threads = new DefaultThreadFactory("mirror-check", true);
     private final Semaphore checks = new Semaphore(CHECKS_MAX);
     private final Semaphore probes = new Semaphore(PROBES_MAX);
@@ -64,7 +68,9 @@ public final class LinkCheck {
             PeerCalls peers,
             Supplier<MetadataImage> image,
             IntSupplier maxBatchBytes,
-            LongSupplier freeBytes) {
+            LongSupplier freeBytes,
+            ClusterState state) {
+        this.state = state;
         this.sources = sources;
         this.peers = peers;
         this.image = image;
@@ -93,6 +99,7 @@ public final class LinkCheck {
             }
             var probe = ProbeMirrorSourceRequest.newBuilder()
                     .setLink(name)
+                    .setCluster(spec.cluster())
                     .addAllBootstrap(spec.bootstrap())
                     .setSourceClusterId(metadata.value().clusterId())
                     .build();
@@ -141,6 +148,12 @@ public final class LinkCheck {
                             response.addFailures(toProto(millis.failure()));
                         }
                     }
+                    state.kinds().stream()
+                            .filter(kind -> request.getCluster() && kind.isSealed())
+                            .map(kind -> source.await(SourceState.read(
+                                    source.calls, request.getSourceClusterId(), state, kind, ByteString.EMPTY)))
+                            .filter(page -> !page.isOk())
+                            .forEach(page -> response.addFailures(toProto(page.failure())));
                     return response.build();
                 });
     }

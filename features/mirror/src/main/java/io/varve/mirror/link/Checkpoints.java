@@ -58,6 +58,9 @@ final class Checkpoints {
     /** The skipped groups that could not be read or written. The others are in use in this cluster. */
     final SortedSet<String> failed = new TreeSet<>();
 
+    /** The {@link Leftovers#mark} of what this task has left in each group, for as long as either cluster has the group (X27). */
+    final SortedMap<String, SortedMap<NamedPartition, Long>> left = new TreeMap<>();
+
     /** The number of the source's offsets that the last regular checkpoint has read. */
     long offsetsRead;
 
@@ -145,6 +148,13 @@ final class Checkpoints {
                                     topics.put(read.topic(), Objects.requireNonNull(mirrors.get(read.topic()))));
                     return complete(run, link, topics, groups);
                 });
+    }
+
+    /** X26: waits until the mirrors that are not paused have all the records that the source has now. */
+    CompletableFuture<Void> awaitRecords(Run run, MirrorLink link) {
+        SortedMap<String, TopicImage> topics = task.mirrors();
+        topics.values().removeIf(topic -> topic.mode().pause().isPresent());
+        return sourceEnds(run, topics).thenCompose(ends -> awaitEnds(run, link, topics, ends));
     }
 
     /** X18: no listing has a native queue without configs, so a name that is not listed may be one. */
@@ -311,8 +321,10 @@ final class Checkpoints {
                         .add(plan);
             }
         }
-        return write(run, writes.getOrDefault(false, List.of()), task.port()::commitGroups, taken)
-                .thenCompose(done -> write(run, writes.getOrDefault(true, List.of()), task.port()::commitQueues, taken))
+        // Q13: the progress of a redrive is a group's offset, which must not arrive before the redriven state.
+        return write(run, writes.getOrDefault(true, List.of()), task.port()::commitQueues, taken)
+                .thenCompose(
+                        done -> write(run, writes.getOrDefault(false, List.of()), task.port()::commitGroups, taken))
                 .thenApply(done -> taken);
     }
 
@@ -336,6 +348,13 @@ final class Checkpoints {
         String name = source.group();
         if (failure.isEmpty()) {
             offsets.done(plan, run.loop.nowMillis());
+            if (plan.skipped().isEmpty() && (left.size() < 2 * MirrorLink.MAX_GROUPS || left.containsKey(name))) {
+                var marks = left.computeIfAbsent(name, unused -> new TreeMap<>());
+                plan.copied()
+                        .forEach((partition, offset) -> marks.put(
+                                partition,
+                                Leftovers.mark(offset, plan.progressHashes().getOrDefault(partition, 0))));
+            }
         }
         taken.groups().put(name, source);
         if (source.problem().isEmpty()) {

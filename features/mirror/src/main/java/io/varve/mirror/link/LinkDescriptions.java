@@ -11,6 +11,7 @@ import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.image.TopicMode;
 import io.varve.metadata.machine.LinkCommands;
 import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.mirror.api.Findings;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.MirrorDescription;
 import io.varve.proto.v1.MirrorSettings;
@@ -29,6 +30,9 @@ import java.util.function.ToLongFunction;
 
 /** Describes a link from the metadata. Lags and end offsets are -1, because only the partitions' leaders know them. */
 public final class LinkDescriptions {
+    /** The warning of a forced promotion about a topic whose last known lag means nothing. */
+    public static final String LAG_UNKNOWN = "LAG_UNKNOWN";
+
     private static final long UNKNOWN = -1;
 
     private LinkDescriptions() {}
@@ -71,7 +75,7 @@ public final class LinkDescriptions {
             }
             topics.put(topic.name(), one.build());
         }
-        return MirrorDescription.newBuilder()
+        return withState(link, nowMillis)
                 .setName(link.name())
                 .setSourceClusterId(link.sourceClusterId())
                 .setSettings(settings(link.spec()))
@@ -79,6 +83,24 @@ public final class LinkDescriptions {
                 .addAllTopics(topics.values())
                 .setCheckpointAgeMs(oldestMs)
                 .addAllPromotedGroups(link.promotedGroups());
+    }
+
+    private static MirrorDescription.Builder withState(MirrorLink link, long nowMillis) {
+        var description = MirrorDescription.newBuilder();
+        long storedMillis = link.copied().stateMillis();
+        if (link.followsCluster()) {
+            description.getStateBuilder().setAgeMs(storedMillis == 0 ? UNKNOWN : Math.max(0, nowMillis - storedMillis));
+        } else if (link.spec().cluster()) {
+            description.addNotCopied(
+                    Findings.of("STATE_ENDED", "", "a promotion has ended the copy of the cluster state", ""));
+        } else {
+            description.addNotCopied(Findings.of(
+                    "STATE_NOT_SELECTED",
+                    "",
+                    "without --cluster, the link does not follow users, ACLs, quotas, cluster configs or MQTT's state",
+                    ""));
+        }
+        return description;
     }
 
     private static String pauseReason(String sentence) {
@@ -98,8 +120,14 @@ public final class LinkDescriptions {
     }
 
     public static MirrorSettings settings(LinkSpec spec) {
-        return MirrorSettings.newBuilder()
-                .addAllBootstrap(spec.bootstrap())
+        var settings = MirrorSettings.newBuilder();
+        if (spec.cluster()) {
+            settings.setCluster(true);
+        }
+        if (spec.prune()) {
+            settings.setPrune(true);
+        }
+        return settings.addAllBootstrap(spec.bootstrap())
                 .addAllTopics(spec.topics().include())
                 .addAllExcludedTopics(spec.topics().exclude())
                 .addAllGroups(spec.groups().include())
@@ -118,7 +146,9 @@ public final class LinkDescriptions {
                 new LinkSpec.Selection(settings.getGroupsList(), List.of()),
                 configs,
                 settings.getThrottleBytesPerSecond(),
-                settings.getAdopt());
+                settings.getAdopt(),
+                settings.getCluster(),
+                settings.getPrune());
     }
 
     /**

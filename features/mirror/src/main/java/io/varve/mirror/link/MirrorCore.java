@@ -7,6 +7,7 @@ import io.varve.loop.Loop;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MirrorLink;
 import io.varve.metadata.image.PartitionImage;
+import io.varve.mirror.api.Findings;
 import io.varve.mirror.api.Source;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.MirrorDescription;
@@ -34,6 +35,8 @@ public final class MirrorCore implements AutoCloseable {
     private final Loop loop;
     private TaskState state;
     private @Nullable PlannedPromotion planned;
+    private CompletableFuture<MirrorDescription> comparison =
+            CompletableFuture.completedFuture(MirrorDescription.getDefaultInstance());
     private boolean isActive;
     private boolean isClosed;
     private long createdIndex = -1;
@@ -75,7 +78,7 @@ public final class MirrorCore implements AutoCloseable {
         createdIndex = link.createdIndex();
         version = link.version();
         if (!link.paused()) {
-            state.startJobs(isPromoting());
+            state.startJobs(link, isPromoting());
         }
     }
 
@@ -91,6 +94,31 @@ public final class MirrorCore implements AutoCloseable {
      */
     public MirrorDescription describe() {
         return state.describe(LinkDescriptions.require(task.port().image(), task.name()));
+    }
+
+    /** Finds {@code leftovers} and the state that is {@code not_copied} now, on any node. It changes nothing, and concurrent calls share one comparison. */
+    public CompletableFuture<MirrorDescription> compare(long timeoutMillis) {
+        if (comparison.isDone()) {
+            Run run = new Run(loop);
+            CompletableFuture<MirrorDescription> late = run.sleep(timeoutMillis).thenApply(waited -> {
+                throw TaskFailure.blocked("the comparison took more than " + timeoutMillis + " ms");
+            });
+            comparison = state.compare(run).applyToEither(late, found -> found).handle((found, failure) -> {
+                run.cancel();
+                return failure == null
+                        ? found
+                        : MirrorDescription.newBuilder()
+                                .addLeftovers(Findings.of(
+                                        "NOT_COMPARED",
+                                        "",
+                                        "removals and cluster state were not compared: "
+                                                + BrokerException.unwrap(failure)
+                                                        .getMessage(),
+                                        "try again"))
+                                .build();
+            });
+        }
+        return comparison.copy();
     }
 
     /** Returns how long the most overdue topic has waited for a checkpoint; -1 if none needs one, or the task is paused or runs elsewhere. */
@@ -116,7 +144,8 @@ public final class MirrorCore implements AutoCloseable {
     /** Estimates the heap that the task takes at its peak, which is a planned promotion (X25). It is 0 unless this node runs the task. */
     public long heapBytes() {
         return isActive
-                ? OFFSET_BYTES * state.checkpoints.offsetsRead
+                ? state.cluster.heapBytes()
+                        + OFFSET_BYTES * state.checkpoints.offsetsRead
                         + PARTITION_BYTES
                                 * task.mirrors().values().stream()
                                         .mapToLong(topic -> topic.partitions().size())

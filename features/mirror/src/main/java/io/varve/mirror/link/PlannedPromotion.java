@@ -102,7 +102,8 @@ final class PlannedPromotion {
                     promotions.response(Map.of()).build());
         }
         return round().thenCompose(first -> run.sleep(task.settings().quietMillis())
-                .thenCompose(waited -> round())
+                .thenCompose(waited -> promotions.isOfGroup() ? Run.done() : state.finalCopy(run))
+                .thenCompose(copied -> round())
                 .thenCompose(second -> {
                     requireEqual(first, second); // X20
                     return promotions.isOfGroup()
@@ -327,7 +328,9 @@ final class PlannedPromotion {
                 .toList();
         PromoteMirrorResponse.Builder response = promotions.response(ends);
         if (!promotions.isOfGroup()) {
-            response.addAllGroups(groups(round.taken())).addAllWarnings(Findings.bounded(promotions.notCopied()));
+            response.addAllGroups(groups(round.taken()))
+                    .addAllWarnings(Findings.bounded(promotions.notCopied()))
+                    .addAllWarnings(promotions.stateWarnings());
             response.getTopicsBuilderList()
                     .forEach(topic -> topic.setState(MirrorTopicState.MIRROR_TOPIC_STATE_PROMOTED)
                             .setLag(0));

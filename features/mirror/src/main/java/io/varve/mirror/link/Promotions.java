@@ -4,15 +4,20 @@ package io.varve.mirror.link;
 import io.varve.broker.checkpoint.NamedPartition;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
+import io.varve.broker.mqtt.MqttSetup;
 import io.varve.metadata.command.MirrorCommand;
 import io.varve.metadata.command.MirrorCommand.TopicToPromote;
 import io.varve.metadata.image.LinkSpec;
 import io.varve.metadata.image.MirrorLink;
 import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.image.TopicMode.PauseReason;
 import io.varve.mirror.api.Findings;
+import io.varve.mirror.api.Provenance;
 import io.varve.mirror.api.Source;
+import io.varve.proto.v1.MirrorDescription;
 import io.varve.proto.v1.MirrorFinding;
 import io.varve.proto.v1.MirrorPartitionDescription;
+import io.varve.proto.v1.MirrorStateCopy;
 import io.varve.proto.v1.MirrorTopicDescription;
 import io.varve.proto.v1.MirrorTopicState;
 import io.varve.proto.v1.PromoteMirrorRequest;
@@ -30,6 +35,9 @@ import java.util.concurrent.CompletableFuture;
 
 /** What planned and forced promotions share, and the forced promotion itself (X22). <i>Confined to the loop.</i> */
 record Promotions(TaskState state, PromoteMirrorRequest request) {
+    private static final Set<PauseReason> OTHER_LOG =
+            Set.of(PauseReason.SOURCE_RECREATED, PauseReason.SOURCE_DELETED, PauseReason.DIVERGED);
+
     private Task task() {
         return state.task;
     }
@@ -159,10 +167,61 @@ record Promotions(TaskState state, PromoteMirrorRequest request) {
         }
         warnings.addAll(state.skippedGroups(link));
         warnings.addAll(notCopied());
+        warnings.addAll(stateWarnings());
+        for (TopicImage topic : topics) {
+            if (topic.mode()
+                    .pause()
+                    .map(pause -> OTHER_LOG.contains(pause.reason()))
+                    .orElseGet(() -> state.synced != null && state.synced.suspects.contains(topic.id()))) {
+                warnings.add(Findings.of(
+                        LinkDescriptions.LAG_UNKNOWN,
+                        "topic=" + topic.name(),
+                        "topic " + topic.name()
+                                + " is no longer a copy of the source's topic of that name, so any number of records may be missing",
+                        ""));
+            }
+        }
         state.checkpoints.known.keySet().stream()
                 .filter(group -> link.copiesGroup(group) && !state.checkpoints.skipped.containsKey(group))
                 .forEach(response::addGroups);
         response.addAllWarnings(Findings.bounded(warnings));
+    }
+
+    /** Returns what the applications will miss besides the records and offsets of the selected topics. */
+    List<MirrorFinding> stateWarnings() {
+        MirrorDescription link = state.describe(task().link());
+        List<MirrorFinding> warnings = new ArrayList<>();
+        if (request.getForce() || link.getSettings().getCluster()) {
+            warnings.addAll(link.getNotCopiedList());
+        }
+        link.getLeftoversList().stream()
+                .filter(one -> one.getReason().equals(Provenance.REMOVED))
+                .forEach(warnings::add);
+        if (link.hasState() && request.getForce()) {
+            MirrorStateCopy copy = link.getState();
+            warnings.add(Findings.of(
+                    "STATE_AGE",
+                    "",
+                    "users, ACLs and the other cluster state were "
+                            + (copy.getAgeMs() < 0
+                                    ? "never copied completely"
+                                    : "last copied completely " + copy.getAgeMs() / 1_000 + " s ago")
+                            + (copy.getBlocker().isEmpty() ? "" : "; " + copy.getBlocker()),
+                    ""));
+        }
+        if (link.hasState() && mirrors().size() < task().mirrors().size()) {
+            warnings.add(Findings.of(
+                    "STATE_ENDED",
+                    "",
+                    "this promotion ends the copy of the cluster state, although other topics remain mirrors",
+                    ""));
+        }
+        if (!link.hasState()
+                && selected().contains(MqttSetup.DEFAULT_TOPIC)
+                && task().port().image().mqttRoutes().list().isEmpty()) {
+            warnings.add(Findings.of("ROUTE_NOT_COPIED", "", MqttSetup.ROUTE_NOT_COPIED, ""));
+        }
+        return warnings;
     }
 
     /** Returns the findings about the requested topics that the link does not copy completely. */
@@ -188,6 +247,7 @@ record Promotions(TaskState state, PromoteMirrorRequest request) {
         List<String> groups = isOfGroup() ? List.of(request.getGroup()) : List.of();
         var command = new MirrorCommand.Promote(task().name(), version, topics, groups, run.loop.nowMillis());
         return Futures.withBrokerErrors(run.await(task().port().submit(command)))
-                .thenAccept(result -> LinkDescriptions.unlessRefused(result.rejection()));
+                .thenAccept(result -> LinkDescriptions.unlessRefused(result.rejection()))
+                .thenCompose(done -> state.writes.drain(run));
     }
 }

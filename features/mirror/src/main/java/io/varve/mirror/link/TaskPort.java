@@ -4,6 +4,8 @@ package io.varve.mirror.link;
 import io.varve.broker.checkpoint.GroupOffsets;
 import io.varve.broker.checkpoint.NamedPartition;
 import io.varve.broker.checkpoint.OffsetCopy;
+import io.varve.broker.state.BackupKey;
+import io.varve.broker.state.ClusterState;
 import io.varve.metadata.command.CommandBody.TopicToCreate;
 import io.varve.metadata.command.MirrorCommand;
 import io.varve.metadata.image.CommandResult;
@@ -12,6 +14,7 @@ import io.varve.mirror.api.Source;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
@@ -52,4 +55,19 @@ public interface TaskPort {
 
     /** Sets the configs and then the start offsets of queues that have no workers. Each result is the reason for a failure, or empty. */
     CompletableFuture<List<String>> commitQueues(List<OffsetCopy> copies);
+
+    /** Returns this cluster's kinds of state. By default, it has none. */
+    default ClusterState state() {
+        return new ClusterState(() -> "", () -> 0, BackupKey.NONE);
+    }
+
+    /** Returns a new map that says for each group whether it is a queue. It fails rather than omit one. By default, no group is examined for X27. */
+    default CompletableFuture<SortedMap<String, Boolean>> listGroups() {
+        return CompletableFuture.completedFuture(new TreeMap<>());
+    }
+
+    /** Deletes a group or a queue, unless it has members. The result is the reason for a failure, or empty. */
+    default CompletableFuture<String> deleteGroup(String name, boolean isQueue) {
+        return CompletableFuture.completedFuture("this cluster cannot delete it");
+    }
 }

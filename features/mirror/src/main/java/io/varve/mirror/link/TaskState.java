@@ -17,6 +17,11 @@ final class TaskState {
     final Task task;
     final Checkpoints checkpoints;
     final StoredTimes times;
+    final GuardedWrites writes;
+    final StateCopy cluster;
+
+    /** When {@link Leftovers} next stores the offsets of all groups. */
+    long offsetsDueMillis;
 
     /** The last completed comparison of topics; null if there has been none. */
     @Nullable
@@ -26,6 +31,8 @@ final class TaskState {
     private final Job syncJob;
     private final Job checkpointJob;
     private final Job timesJob;
+    private final Job leftoversJob;
+    private List<MirrorFinding> leftovers = List.of();
 
     TaskState(Task task, Loop loop) {
         this.task = task;
@@ -37,6 +44,32 @@ final class TaskState {
         this.syncJob = new Job(loop, settings.syncMillis(), Math.min(settings.syncMillis(), 2 * second), this::sync);
         this.checkpointJob = new Job(loop, second, second, run -> checkpoints.takeRegular(run, times.checkpointed()));
         this.timesJob = new Job(loop, second, second, times::update);
+        this.leftoversJob = new Job(loop, settings.syncMillis(), settings.syncMillis(), run -> findLeftovers(run));
+        this.writes = new GuardedWrites(task);
+        this.cluster = new StateCopy(this, loop);
+    }
+
+    private CompletableFuture<Void> findLeftovers(Run run) {
+        return new Leftovers(this, run, true).find().thenAccept(found -> leftovers = found);
+    }
+
+    /** X26: makes the last copy of the cluster state before a planned promotion, with its removals. */
+    CompletableFuture<Void> finalCopy(Run run) {
+        return cluster.copySchemaFloor(run)
+                .thenCompose(done -> cluster.all(run, KindCopy.Mode.FINAL))
+                .thenCompose(done -> task.link().prunes() ? findLeftovers(run) : Run.done());
+    }
+
+    /** Compares the groups, the ACLs and the cluster state with the source's, and changes nothing. */
+    CompletableFuture<MirrorDescription> compare(Run run) {
+        var fresh = new StateCopy(this, loop);
+        return fresh.all(run, KindCopy.Mode.COMPARE)
+                .thenCompose(done -> new Leftovers(this, run, false).find())
+                .thenApply(found -> {
+                    var description = MirrorDescription.newBuilder().addAllLeftovers(found);
+                    fresh.describe(task.link(), description, loop.nowMillis());
+                    return description.build();
+                });
     }
 
     CompletableFuture<TopicSync> sync(Run run) {
@@ -44,11 +77,13 @@ final class TaskState {
     }
 
     /** @param isPromoting whether a planned promotion compares the topics and takes the checkpoints itself */
-    void startJobs(boolean isPromoting) {
+    void startJobs(MirrorLink link, boolean isPromoting) {
         timesJob.startIfDue();
         if (!isPromoting) {
+            cluster.startIfDue(link);
             syncJob.startIfDue();
             checkpointJob.startIfDue();
+            leftoversJob.startIfDue();
         }
     }
 
@@ -57,6 +92,8 @@ final class TaskState {
         syncJob.restart();
         checkpointJob.restart();
         timesJob.restart();
+        leftoversJob.restart();
+        cluster.restart();
     }
 
     /** Describes the link without the figures that only the partitions' leaders have. */
@@ -71,7 +108,13 @@ final class TaskState {
                         .filter(group -> !checkpoints.skipped.containsKey(group))
                         .count());
         List<MirrorFinding> skipped = new ArrayList<>(skippedGroups(link));
+        cluster.describe(link, description.addAllLeftovers(leftovers), nowMillis);
+        if (leftoversJob.failure() != null) {
+            description.addLeftovers(Findings.of(
+                    "NOT_COMPARED", "state=groups", "this list may be out of date:  " + leftoversJob.blocker(), ""));
+        }
         if (sync != null) {
+            description.addAllNotCopied(sync.unselected.toList());
             skipped.addAll(0, sync.skipped);
             description
                     .getTopicsBuilderList()

@@ -14,6 +14,7 @@ import io.varve.metadata.image.TopicMode;
 import io.varve.metadata.image.TopicMode.Pause;
 import io.varve.metadata.image.TopicMode.PauseReason;
 import io.varve.metadata.topic.MirrorConfigs;
+import io.varve.metadata.topic.TopicNames;
 import io.varve.mirror.api.Answer;
 import io.varve.mirror.api.Findings;
 import io.varve.mirror.api.Source;
@@ -47,6 +48,9 @@ final class TopicSync {
     /** The link's topics, configs and partitions that are not copied. */
     final List<MirrorFinding> skipped = new ArrayList<>();
 
+    /** The source's topics that the link does not select. */
+    final Findings unselected = Findings.perReason();
+
     /** Why a mirror topic does not have the source's partitions or configs now, by name. */
     final SortedMap<String, String> behind = new TreeMap<>();
 
@@ -57,7 +61,7 @@ final class TopicSync {
     final SortedMap<String, Long> lateWrites = new TreeMap<>();
 
     /** The ids of the mirrors whose source topic was missing or had another id. */
-    private final Set<UUID> suspects = new TreeSet<>();
+    final Set<UUID> suspects = new TreeSet<>();
 
     private final Task task;
     private final Run run;
@@ -147,6 +151,13 @@ final class TopicSync {
                     return;
                 }
             } else if (!link.copiesTopic(name)) {
+                if (!link.promotedTopics().containsKey(name) && !TopicNames.isReserved(name)) {
+                    unselected.add(
+                            "TOPIC_NOT_SELECTED",
+                            "topic=" + name,
+                            "the link does not select the source's topic " + name,
+                            "");
+                }
                 return;
             } else if (here != null && !(link.spec().adopt() && here.mode().kind() == TopicMode.Kind.READ_ONLY)) {
                 conflict(here);

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mirror.source;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import io.varve.broker.state.StateExports;
 import io.varve.mirror.api.Answer;
 import io.varve.mirror.api.Source.ConfigKind;
 import io.varve.mirror.api.SourceAcl;
@@ -8,7 +12,10 @@ import io.varve.mirror.api.SourceConfigs;
 import io.varve.mirror.api.SourceFailure.Reason;
 import io.varve.mirror.api.SourceMetadata;
 import io.varve.mirror.api.SourcePartition;
+import io.varve.mirror.api.SourceState;
 import io.varve.mirror.source.Request.Api;
+import io.varve.proto.state.v1.StatePage;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -28,6 +35,8 @@ import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.DescribeAclsRequestData;
 import org.apache.kafka.common.message.DescribeAclsResponseData;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
@@ -41,12 +50,13 @@ import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.protocol.types.RawTaggedField;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
-/** The requests for metadata, configs, ACLs and users. */
+/** The requests for metadata, configs, ACLs, users and cluster state. */
 final class ClusterRequests {
     /** Version 4 can forbid the creation of topics, 8 has authorized operations, and 10 has topic ids. */
     private static final Api<MetadataResponseData> METADATA =
@@ -68,6 +78,9 @@ final class ClusterRequests {
             DescribeUserScramCredentialsResponseData::throttleTimeMs,
             0,
             0);
+
+    private static final Api<DescribeClusterResponseData> DESCRIBE_CLUSTER =
+            new Api<>(DescribeClusterResponseData::new, DescribeClusterResponseData::throttleTimeMs, 0, 0);
 
     private static final String CLUSTER = "the cluster";
 
@@ -283,5 +296,43 @@ final class ClusterRequests {
                                 .map(result -> result.user())
                                 .sorted()
                                 .toList())));
+    }
+
+    /** X26: Kafka and older releases of Varve ignore the tagged field. */
+    static Request<?, StatePage> state(String kind, ByteString cursor) {
+        var body = new DescribeClusterRequestData();
+        StatePage asked = StatePage.newBuilder().setKind(kind).setNext(cursor).build();
+        body.unknownTaggedFields().add(new RawTaggedField(StateExports.TAG, asked.toByteArray()));
+        return Request.of(DESCRIBE_CLUSTER, body, response -> {
+            if (response.errorCode() != 0) {
+                Reason reason =
+                        Failures.of(response.errorCode(), "", CLUSTER).failure().reason();
+                return Answer.failed(
+                        reason,
+                        reason == Reason.NOT_AUTHORIZED
+                                ? "the link's principal may not read the cluster state: make it a super user on the source"
+                                : "the source does not export its state: " + Failures.quote(response.errorMessage()));
+            }
+            return response.unknownTaggedFields().stream()
+                    .filter(field -> field.tag() == StateExports.TAG)
+                    .findFirst()
+                    .map(field -> page(field.data()))
+                    .orElse(Answer.failed(SourceState.UNSUPPORTED));
+        });
+    }
+
+    /** X25: the entries are counted first, because two bytes of a response can become an object. */
+    private static Answer<StatePage> page(byte[] bytes) {
+        try {
+            var in = CodedInputStream.newInstance(bytes);
+            for (int fields = 0; !in.isAtEnd() && in.skipField(in.readTag()); fields++) {
+                if (fields > Request.FIELDS_MAX / 4) {
+                    return Answer.failed(Reason.OVERSIZED, "a page of the source's state has too many entries");
+                }
+            }
+            return Answer.of(DiscardUnknownFieldsParser.wrap(StatePage.parser()).parseFrom(bytes));
+        } catch (IOException e) {
+            return Answer.failed(Reason.MALFORMED, "a page of the source's state is malformed");
+        }
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mirror.source;
 
+import com.google.protobuf.ByteString;
 import io.varve.mirror.api.Answer;
 import io.varve.mirror.api.Fetch;
 import io.varve.mirror.api.Fetched;
@@ -13,6 +14,7 @@ import io.varve.mirror.api.SourceFailure.Reason;
 import io.varve.mirror.api.SourceGroup;
 import io.varve.mirror.api.SourceMetadata;
 import io.varve.mirror.api.SourcePartition;
+import io.varve.proto.state.v1.StatePage;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -150,7 +152,12 @@ public final class KafkaSource implements Source, AutoCloseable {
         return groups.shareStartOffsets(names);
     }
 
-    /** Returns all ACLs. It fails as {@code ACLS_DISABLED} if the source has no authorizer. */
+    @Override
+    public CompletableFuture<Answer<StatePage>> state(String kind, ByteString cursor) {
+        return router.send(Router.ANY, ClusterRequests.state(kind, cursor));
+    }
+
+    @Override
     public CompletableFuture<Answer<List<SourceAcl>>> acls() {
         return router.send(Router.ANY, ClusterRequests.acls());
     }

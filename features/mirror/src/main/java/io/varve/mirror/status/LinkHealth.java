@@ -1,17 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mirror.status;
 
+import io.varve.mirror.api.Provenance;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.MirrorDescription;
 import io.varve.proto.v1.MirrorFinding;
+import io.varve.proto.v1.MirrorStateCopy;
 import io.varve.proto.v1.MirrorTopicDescription;
 import io.varve.proto.v1.MirrorTopicState;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Derives the problems and notices of a link from its description, for every command and page that shows them. */
 public final class LinkHealth {
@@ -20,6 +25,9 @@ public final class LinkHealth {
 
     /** The most topics or errors that are named for one reason. */
     private static final int NAMED = 5;
+
+    /** The findings about a topic that leave no record uncopied. */
+    private static final Set<String> HARMLESS = Set.of("CONFIG_REFUSED", "UNKNOWN_TOPIC");
 
     private static final String OPERATOR = "OPERATOR";
     private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]");
@@ -41,6 +49,8 @@ public final class LinkHealth {
         health.errors();
         health.checkpoint();
         health.losses();
+        health.omissions();
+        health.state();
         return health.assessed.build();
     }
 
@@ -140,6 +150,61 @@ public final class LinkHealth {
                     "MIRROR_NO_CHECKPOINT",
                     "link " + name + " has not copied committed offsets yet" + cause,
                     "if this lasts, " + nextStep));
+        }
+    }
+
+    private void omissions() {
+        List<MirrorFinding> topics = link.getSkippedList().stream()
+                .filter(one -> one.getSubject().startsWith("topic=") && !HARMLESS.contains(one.getReason()))
+                .toList();
+        summary("MIRROR_TOPIC_NOT_COPIED", topics.stream()).ifPresent(assessed::addProblems);
+        summary(
+                        "MIRROR_STATE_SKIPPED",
+                        link.getNotCopiedList().stream()
+                                .filter(one -> one.getReason().equals("STATE_SKIPPED")))
+                .ifPresent(assessed::addNotices);
+        summary(
+                        "MIRROR_REMOVED_ON_SOURCE",
+                        link.getLeftoversList().stream()
+                                .filter(one -> one.getReason().equals(Provenance.REMOVED)))
+                .ifPresent(assessed::addNotices);
+    }
+
+    private Optional<ClusterProblem.Builder> summary(String reason, Stream<MirrorFinding> findings) {
+        return findings.findFirst()
+                .map(first -> finding(
+                        reason,
+                        "link " + name + ": " + first.getMessage(),
+                        "`varve mirror status " + name + "` lists all such findings with their next steps"));
+    }
+
+    private void state() {
+        MirrorStateCopy copy = link.getState();
+        boolean isOld = copy.getAgeMs() >= OLD_CHECKPOINT_MILLIS;
+        if (link.getPauseReason().isEmpty() && (copy.getFailed() || isOld)) {
+            String message = "link " + name
+                    + (isOld
+                            ? " last copied the cluster state " + copy.getAgeMs() / 60_000 + " minutes ago"
+                            : " cannot copy the cluster state")
+                    + (copy.getBlocker().isEmpty() ? "" : ": " + copy.getBlocker());
+            assessed.addProblems(finding(
+                    "MIRROR_STATE_NOT_COPIED",
+                    message,
+                    "`varve mirror check " + name + "` tests the permission and the key on every node"));
+        } else if (copy.getAgeMs() < 0 && !copy.getBlocker().isEmpty()) {
+            assessed.addNotices(finding(
+                    "MIRROR_STATE_NOT_COPIED",
+                    "link " + name + " has not copied the cluster state yet: " + copy.getBlocker(),
+                    "if this lasts, remove that cause"));
+        } else if (link.getSettings().getCluster()
+                && !link.hasState()
+                && !topics(topic -> topic.getState() != MirrorTopicState.MIRROR_TOPIC_STATE_PROMOTED)
+                        .isEmpty()) {
+            assessed.addProblems(finding(
+                    "MIRROR_STATE_NOT_COPIED",
+                    "link " + name
+                            + " still has mirror topics, but a promotion has ended its copy of the cluster state",
+                    "promote the other topics, or accept this with `varve mirror alter " + name + " --no-cluster`"));
         }
     }
 

@@ -69,8 +69,13 @@ public final class MirrorNotices implements Diagnostics.Source {
         List<MirrorTopicDescription> own = whole.getTopicsList().stream()
                 .filter(topic -> topic.getName().equals(name))
                 .toList();
-        MirrorDescription link = LinkHealth.assess(
-                whole.toBuilder().clearTopics().addAllTopics(own).build());
+        MirrorDescription link = LinkHealth.assess(whole.toBuilder()
+                .clearSkipped()
+                .clearLeftovers()
+                .clearNotCopied()
+                .clearTopics()
+                .addAllTopics(own)
+                .build());
         var response = ExplainResponse.newBuilder().addAllProblems(link.getProblemsList());
         for (MirrorTopicDescription topic : own) {
             List<MirrorPartitionDescription> partitions = topic.getPartitionsList().stream()

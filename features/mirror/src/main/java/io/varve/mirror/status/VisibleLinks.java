@@ -2,16 +2,20 @@
 package io.varve.mirror.status;
 
 import io.varve.broker.security.Caller;
+import io.varve.proto.AclWords;
 import io.varve.proto.v1.DescribeMirrorsRequest;
 import io.varve.proto.v1.DescribeMirrorsResponse;
 import io.varve.proto.v1.MirrorDescription;
 import io.varve.proto.v1.MirrorFinding;
 import io.varve.proto.v1.MirrorSettings;
 import io.varve.proto.v1.MirrorTopicDescription;
+import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.Resource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Describes links as far as a caller may see them. <i>Thread-safe.</i> */
 public final class VisibleLinks {
@@ -49,6 +53,10 @@ public final class VisibleLinks {
                 .addAllPromotedGroups(only(link.getPromotedGroupsList(), caller::seesGroup))
                 .clearSkipped()
                 .addAllSkipped(only(link.getSkippedList(), finding -> sees(caller, finding)))
+                .clearNotCopied()
+                .addAllNotCopied(only(link.getNotCopiedList(), finding -> sees(caller, finding)))
+                .clearLeftovers()
+                .addAllLeftovers(only(link.getLeftoversList(), finding -> sees(caller, finding)))
                 .clearErrors()
                 .addAllErrors(only(link.getErrorsList(), finding -> sees(caller, finding)));
         MirrorSettings settings = link.getSettings();
@@ -66,9 +74,19 @@ public final class VisibleLinks {
             if (!link.getCheckpointBlocker().isEmpty()) {
                 visible.setCheckpointBlocker(HIDDEN);
             }
+            if (!link.getState().getBlocker().isEmpty()) {
+                visible.getStateBuilder().setBlocker(HIDDEN);
+            }
             visible.getErrorsBuilderList()
                     .forEach(error ->
                             error.setMessage(error.getReason() + "; " + HIDDEN).clearNextStep());
+        }
+        if (!caller.sees(Operation.OPERATION_ALTER, Resource.RESOURCE_CLUSTER, AclWords.CLUSTER)) {
+            Stream.concat(visible.getNotCopiedBuilderList().stream(), visible.getLeftoversBuilderList().stream())
+                    .filter(finding -> finding.getSubject().startsWith("state="))
+                    .forEach(finding -> finding.setMessage(
+                                    finding.getReason() + "; the details need the permission to alter the cluster")
+                            .clearNextStep());
         }
         return LinkHealth.assess(visible.build());
     }

@@ -4,8 +4,10 @@ package io.varve.mirror.task;
 import io.varve.broker.checkpoint.GroupOffsets;
 import io.varve.broker.checkpoint.NamedPartition;
 import io.varve.broker.checkpoint.OffsetCopy;
+import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.security.Caller;
+import io.varve.broker.state.ClusterState;
 import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.command.CommandBody.TopicToCreate;
 import io.varve.metadata.command.MirrorCommand;
@@ -20,7 +22,11 @@ import io.varve.mirror.link.LinkDescriptions;
 import io.varve.mirror.link.TaskPort;
 import io.varve.proto.internal.v1.MirrorPartitionProgress;
 import io.varve.proto.internal.v1.PartitionLeaderState;
+import io.varve.proto.v1.DeleteGroupsRequest;
+import io.varve.proto.v1.DeleteQueuesRequest;
 import io.varve.proto.v1.Isolation;
+import io.varve.proto.v1.ListGroupsRequest;
+import io.varve.proto.v1.ListQueuesRequest;
 import io.varve.proto.v1.NewTopic;
 import io.varve.proto.v1.OffsetQuery;
 import java.time.Duration;
@@ -35,6 +41,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
 
 /** Serves a link's task from the node's broker. <i>Thread-safe.</i> */
 public record BrokerTaskPort(TaskContext node, String link) implements TaskPort {
@@ -75,7 +82,7 @@ public record BrokerTaskPort(TaskContext node, String link) implements TaskPort 
     @Override
     public CompletableFuture<List<Long>> offsets(List<NamedPartition> partitions, Source.OffsetKind kind) {
         return find(partitions, (partition, query) -> switch (kind) {
-            case LOG_START -> query.setBeginning(true);
+            case LOG_START, LOCAL_START -> query.setBeginning(true);
             case HIGH_WATERMARK -> query.setEnd(true);
             case LAST_STABLE -> query.setEnd(true).setIsolation(Isolation.ISOLATION_READ_COMMITTED);
         });
@@ -172,9 +179,7 @@ public record BrokerTaskPort(TaskContext node, String link) implements TaskPort 
 
     @Override
     public CompletableFuture<List<GroupOffsets>> readQueues(List<String> queues) {
-        return Futures.all(queues.stream()
-                .map(node.broker().queues().admin().copies()::read)
-                .toList());
+        return node.broker().queues().admin().copies().readAll(queues);
     }
 
     @Override
@@ -182,5 +187,49 @@ public record BrokerTaskPort(TaskContext node, String link) implements TaskPort 
         return bounded(Futures.all(copies.stream()
                 .map(node.broker().queues().admin().copies()::commit)
                 .toList()));
+    }
+
+    @Override
+    public ClusterState state() {
+        return node.broker().state();
+    }
+
+    @Override
+    public CompletableFuture<SortedMap<String, Boolean>> listGroups() {
+        var queues =
+                node.broker().queues().admin().listQueues(Caller.cluster(), ListQueuesRequest.getDefaultInstance());
+        return bounded(node.broker()
+                .groups()
+                .listGroups(Caller.cluster(), ListGroupsRequest.getDefaultInstance())
+                .thenCombine(queues, (consumers, workers) -> {
+                    Stream.concat(consumers.getErrorsList().stream(), workers.getErrorsList().stream())
+                            .findFirst()
+                            .ifPresent(error -> {
+                                throw new BrokerException(error);
+                            });
+                    SortedMap<String, Boolean> isQueue = new TreeMap<>();
+                    workers.getQueuesList().forEach(one -> isQueue.put(one.getQueue(), true));
+                    consumers.getGroupsList().forEach(one -> isQueue.putIfAbsent(one.getGroup(), false));
+                    return isQueue;
+                }));
+    }
+
+    @Override
+    public CompletableFuture<String> deleteGroup(String name, boolean isQueue) {
+        var error = isQueue
+                ? node.broker()
+                        .queues()
+                        .admin()
+                        .deleteQueues(
+                                Caller.cluster(),
+                                DeleteQueuesRequest.newBuilder().addQueues(name).build())
+                        .thenApply(response -> response.getResults(0).getError())
+                : node.broker()
+                        .groups()
+                        .deleteGroups(
+                                Caller.cluster(),
+                                DeleteGroupsRequest.newBuilder().addGroups(name).build())
+                        .thenApply(response -> response.getResults(0).getError());
+        return bounded(error.thenApply(one -> one.getMessage()));
     }
 }

@@ -6,9 +6,11 @@ import static io.varve.mirror.link.LinkDescriptions.unlessRefused;
 import com.google.common.collect.Maps;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
+import io.varve.broker.mqtt.MqttSetup;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.command.MirrorCommand;
 import io.varve.metadata.controller.TopicRequests;
+import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.LinkSpec;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MirrorLink;
@@ -41,6 +43,7 @@ import io.varve.proto.v1.ResumeMirrorRequest;
 import io.varve.proto.v1.ResumeMirrorResponse;
 import io.varve.proto.v1.VerifyMirrorRequest;
 import io.varve.proto.v1.VerifyMirrorResponse;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -88,8 +91,10 @@ public final class LinkOperations {
                                 .describe(link, request.getIncludePartitions())
                                 .thenApply(LinkStatus.Described::link))
                         .toList())
-                .thenApply(all ->
-                        DescribeMirrorsResponse.newBuilder().addAllLinks(all).build());
+                .thenApply(all -> DescribeMirrorsResponse.newBuilder()
+                        .addAllLinks(all)
+                        .setSupportsCluster(image.featureLevel() >= FeatureRange.CLUSTER_COPIES)
+                        .build());
     }
 
     public CompletableFuture<CheckMirrorResponse> checkMirror(Caller caller, CheckMirrorRequest request) {
@@ -106,7 +111,20 @@ public final class LinkOperations {
             Caller caller, MetadataImage image, String name, LinkSpec spec) {
         unlessRefused(LinkCommands.refusal(image, name, spec));
         var request = CheckMirrorRequest.newBuilder().setName(name).setSettings(LinkDescriptions.settings(spec));
-        return comparisons.check().apply(caller, request.build());
+        return comparisons.check().apply(caller, request.build()).thenApply(check -> {
+            var problems = new ArrayList<>(check.getProblemsList());
+            problems.removeIf(one -> replacesMqttTopic(image, spec, check)
+                    && one.getReason().equals("TOPIC_EXISTS")
+                    && one.getSubject().equals("topic=" + MqttSetup.DEFAULT_TOPIC));
+            return check.toBuilder().clearProblems().addAllProblems(problems).build();
+        });
+    }
+
+    /** M15: the topic that this cluster created for an early device gives way to the source's, if it is empty. */
+    private static boolean replacesMqttTopic(MetadataImage image, LinkSpec spec, CheckMirrorResponse check) {
+        return spec.cluster()
+                && check.getTopicsList().contains(MqttSetup.DEFAULT_TOPIC)
+                && MqttSetup.hasAutomaticTopic(image);
     }
 
     public CompletableFuture<CreateMirrorResponse> createMirror(Caller caller, CreateMirrorRequest request) {
@@ -130,7 +148,10 @@ public final class LinkOperations {
             return node.broker()
                     .groups()
                     .findCoordinator(Caller.cluster(), name)
-                    .thenCompose(coordinator -> change(
+                    .thenCompose(coordinator -> replacesMqttTopic(image, spec, check)
+                            ? node.broker().mqtt().releaseDefaultTopic()
+                            : CompletableFuture.<Void>completedFuture(null))
+                    .thenCompose(released -> change(
                             caller,
                             command,
                             "created link " + name + " to cluster " + check.getSourceClusterId() + " with " + spec))
@@ -141,8 +162,14 @@ public final class LinkOperations {
     public CompletableFuture<AlterMirrorResponse> alterMirror(Caller caller, AlterMirrorRequest request) {
         caller.authorize(request);
         MirrorLink link = link(request.getName());
+        // An older client does not know these two settings, and must not drop them.
+        var kept = MirrorSettings.newBuilder()
+                .setCluster(link.spec().cluster())
+                .setPrune(link.spec().prune());
         LinkSpec spec = LinkDescriptions.spec(
-                request.hasBase() ? merge(LinkDescriptions.settings(link.spec()), request) : request.getSettings());
+                request.hasBase()
+                        ? merge(LinkDescriptions.settings(link.spec()), request)
+                        : kept.mergeFrom(request.getSettings()).build());
         // If the link changes meanwhile, the version fails the command, and clients repeat the call.
         var command = new MirrorCommand.SetLink(link.name(), link.version(), link.sourceClusterId(), spec);
         return change(caller, command, "altered link " + link.name() + " to " + spec)

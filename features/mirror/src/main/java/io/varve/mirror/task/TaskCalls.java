@@ -6,6 +6,7 @@ import io.varve.broker.error.Futures;
 import io.varve.broker.peer.LeaderRouter.Effect;
 import io.varve.broker.peer.LeaderRouter.Route;
 import io.varve.group.GroupSettings;
+import io.varve.mirror.api.Provenance;
 import io.varve.mirror.link.LinkDescriptions;
 import io.varve.mirror.link.MirrorCore;
 import io.varve.proto.internal.v1.DescribeMirrorTaskRequest;
@@ -17,11 +18,14 @@ import io.varve.proto.internal.v1.ReadLeaderStatesResponse;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.PromoteMirrorRequest;
 import io.varve.proto.v1.PromoteMirrorResponse;
+import io.varve.proto.v1.VerifyMirrorRequest;
+import io.varve.proto.v1.VerifyMirrorResponse;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The methods of {@code MirrorTaskService}, and the calls that reach them on the right node. Futures fail with a {@link BrokerException}. <i>Thread-safe.</i> */
@@ -30,6 +34,7 @@ public final class TaskCalls {
     private static final Duration ENTRY_TIME = Duration.ofSeconds(15);
 
     private static final Duration ANSWER_TIME = Duration.ofSeconds(2);
+    private static final Duration COMPARE_TIME = Duration.ofSeconds(50);
 
     /** A link's task on this node, and the loop that alone may use it. */
     public record Running(MirrorCore core, Executor loop) {}
@@ -63,6 +68,29 @@ public final class TaskCalls {
 
     public CompletableFuture<ReadLeaderStatesResponse> readLeaderStates(ReadLeaderStatesRequest request) {
         return Futures.withBrokerErrors(new LeaderStates(node).readHere(request));
+    }
+
+    /** Adds what the source no longer has, and the cluster state that differs, to the first page of a verification (X27). */
+    public CompletableFuture<VerifyMirrorResponse> withLeftovers(
+            VerifyMirrorRequest request, CompletableFuture<VerifyMirrorResponse> page) {
+        if (!request.getCursor().isEmpty()) {
+            return page;
+        }
+        return page.thenCombine(
+                here(request.getName(), COMPARE_TIME.plus(ANSWER_TIME), core -> core.compare(COMPARE_TIME.toMillis())),
+                (first, found) -> {
+                    var all = first.toBuilder();
+                    Stream.concat(found.getNotCopiedList().stream(), found.getLeftoversList().stream())
+                            .forEach(one -> {
+                                if (one.getReason().equals(Provenance.REMOVED)
+                                        || one.getReason().equals("STATE_SKIPPED")) {
+                                    all.addDifferences(one);
+                                } else {
+                                    all.addWarnings(one);
+                                }
+                            });
+                    return all.build();
+                });
     }
 
     private <R> CompletableFuture<R> here(

@@ -6,12 +6,20 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.security.Caller;
+import io.varve.metadata.Controller;
 import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.access.UserImage;
+import io.varve.metadata.command.MirrorCommand;
+import io.varve.metadata.image.LinkSpec;
+import io.varve.metadata.image.MetadataRecord.PromotedTopicRecord;
+import io.varve.metadata.image.MetadataRecord.RuleRecord;
 import io.varve.metadata.image.MetadataRecord.UserRecord;
+import io.varve.metadata.image.MirrorLink;
 import io.varve.mirror.api.Answer;
+import io.varve.mirror.api.Findings;
 import io.varve.mirror.api.SourceAcl;
 import io.varve.mirror.api.SourceFailure.Reason;
+import io.varve.proto.v1.CopyMirrorAclsRequest;
 import io.varve.proto.v1.CopyMirrorAclsResponse;
 import io.varve.proto.v1.MirrorFinding;
 import io.varve.proto.v1.Operation;
@@ -19,6 +27,8 @@ import io.varve.proto.v1.Resource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -33,7 +43,54 @@ class AclCopyTest {
     @AutoClose
     private final TestBroker node = new TestBroker();
 
-    private final AclCopy copy = new AclCopy(node.broker);
+    private final Controller controller = new Controller(
+            command -> CompletableFuture.completedFuture(node.image.apply(command)), node.image, UUID::randomUUID);
+    private final AclCopy copy = new AclCopy(node.broker, controller);
+
+    AclCopyTest() {
+        controller
+                .mirror(new MirrorCommand.SetLink("old", 0, "source", LinkSpec.of("*")))
+                .join();
+    }
+
+    private static CopyMirrorAclsRequest request(boolean apply) {
+        return CopyMirrorAclsRequest.newBuilder().setName("old").setApply(apply).build();
+    }
+
+    private CopyMirrorAclsResponse prune(Answer<List<SourceAcl>> acls) {
+        return copy.run(
+                        Caller.cluster(),
+                        acls,
+                        Answer.of(List.of()),
+                        request(true).toBuilder().setPrune(true).build())
+                .join();
+    }
+
+    @Test
+    void shouldReportRevokedAclsAndRemoveOnlyTheCopiedOnesOnRequest() {
+        var own = new AclEntry("User:own", "*", Resource.RESOURCE_TOPIC, "t", false, Operation.OPERATION_READ, true);
+        node.image.plus(new RuleRecord(own));
+        run(true, READ, topic("User:a", "READ", false));
+        assertThat(run(true).getRevokedList())
+                .as("ALLOWs come first")
+                .map(acl -> acl.getPrincipal())
+                .containsExactly("User:ann", "User:a");
+        var found = Findings.perReason();
+        AclDifference.report(node.image.get(), node.image.get().link("old").orElseThrow(), List.of(READ), found);
+        assertThat(found.toList()).map(MirrorFinding::getReason).containsExactly("ONLY_HERE", "REMOVED_ON_SOURCE");
+        prune(Answer.failed(Reason.ACLS_DISABLED, ""));
+        assertThat(stored()).hasSize(3);
+        assertThat(prune(Answer.of(List.of())).getOnlyHereCount()).isEqualTo(1);
+        assertThat(stored()).containsExactly(own);
+    }
+
+    @Test
+    void shouldRemoveNothingAfterAPromotion() {
+        run(true, READ);
+        node.image.plus(
+                new PromotedTopicRecord("old", "t", new MirrorLink.Promotion(new UUID(1, 1), List.of(), true, 1)));
+        assertThatThrownBy(() -> prune(Answer.of(List.of()))).hasMessageContaining("no longer removes");
+    }
 
     @Test
     void shouldAddWhatIsMissingOnlyOnRequest() {
@@ -115,7 +172,8 @@ class AclCopyTest {
                 .map(name -> topic("User:" + name, "READ", true))
                 .toList();
 
-        var response = copy.run(Caller.cluster(), Answer.of(acls), Answer.of(List.of("admin", "known")), false);
+        var response =
+                copy.run(Caller.cluster(), Answer.of(acls), Answer.of(List.of("admin", "known")), request(false));
 
         assertThat(response.join().getMissingUsersList()).containsExactly("admin", "ann");
     }
@@ -125,9 +183,12 @@ class AclCopyTest {
         Answer<List<String>> users = Answer.failed(Reason.UNSUPPORTED, "too old");
 
         assertThatThrownBy(copy.run(
-                        Caller.cluster(), Answer.failed(Reason.NOT_AUTHORIZED, "it lacks DESCRIBE"), users, true)::join)
+                        Caller.cluster(),
+                        Answer.failed(Reason.NOT_AUTHORIZED, "it lacks DESCRIBE"),
+                        users,
+                        request(true))::join)
                 .hasMessageContaining("cannot read the source's ACLs: it lacks DESCRIBE");
-        assertThat(copy.run(Caller.cluster(), Answer.failed(Reason.ACLS_DISABLED, ""), users, true)
+        assertThat(copy.run(Caller.cluster(), Answer.failed(Reason.ACLS_DISABLED, ""), users, request(true))
                         .join()
                         .getSkippedList())
                 .map(MirrorFinding::getReason)
@@ -135,7 +196,7 @@ class AclCopyTest {
     }
 
     private CopyMirrorAclsResponse run(boolean apply, SourceAcl... acls) {
-        return copy.run(Caller.cluster(), Answer.of(List.of(acls)), Answer.of(List.of()), apply)
+        return copy.run(Caller.cluster(), Answer.of(List.of(acls)), Answer.of(List.of()), request(apply))
                 .join();
     }
 

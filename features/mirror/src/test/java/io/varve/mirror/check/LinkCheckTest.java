@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.Message;
 import io.varve.broker.fixture.TestImage;
 import io.varve.broker.peer.PeerCalls;
+import io.varve.broker.state.BackupKey;
+import io.varve.broker.state.ClusterState;
 import io.varve.metadata.image.LinkSpec.Selection;
 import io.varve.metadata.image.MetadataRecord.TopicModeRecord;
 import io.varve.metadata.image.TopicMode;
@@ -91,7 +93,8 @@ class LinkCheckTest {
                             new Peers(node),
                             image,
                             () -> 1 << 20,
-                            () -> 10 * GIB));
+                            () -> 10 * GIB,
+                            new ClusterState(() -> "", () -> 0, BackupKey.NONE)));
         }
     }
 
@@ -180,6 +183,19 @@ class LinkCheckTest {
         assertThat(check().getProblems(0).getNextStep()).contains("--adopt");
         settings.addExcludedTopics("ord*");
         assertThat(check().getProblemsList()).isEmpty();
+    }
+
+    @Test
+    void shouldRefuseASourceThatDoesNotDescribeConfigs() throws Exception {
+        readable("orders", 1);
+        broker.on(
+                ApiKeys.DESCRIBE_CONFIGS,
+                request -> new DescribeConfigsResponseData()
+                        .setResults(List.of(new DescribeConfigsResult()
+                                .setResourceName("orders")
+                                .setErrorCode(Errors.UNSUPPORTED_VERSION.code()))));
+
+        assertThat(only(check().getProblemsList(), "UNSUPPORTED")).contains("topic orders cannot be copied");
     }
 
     @Test

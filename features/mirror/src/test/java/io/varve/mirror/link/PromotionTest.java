@@ -281,7 +281,7 @@ class PromotionTest {
         assertThat(preview.getTopics(0).getCheckpointAgeMs()).isBetween(30_000L, 32_000L);
         assertThat(preview.getWarningsList())
                 .extracting(MirrorFinding::getSubject)
-                .containsExactly("topic=new");
+                .containsExactly("topic=new", "");
 
         assertThat(promote(request().setForce(true)).getTopicsList())
                 .extracting(topic -> topic.getPartitions(0).getEndOffset())

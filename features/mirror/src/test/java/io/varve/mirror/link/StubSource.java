@@ -1,7 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mirror.link;
 
+import com.google.protobuf.ByteString;
 import io.varve.broker.checkpoint.NamedPartition;
+import io.varve.broker.fixture.TestBroker;
+import io.varve.broker.fixture.TestImage;
+import io.varve.broker.security.Caller;
+import io.varve.broker.state.ClusterState;
+import io.varve.broker.state.StateExports;
+import io.varve.metadata.image.MetadataImage;
 import io.varve.mirror.api.Answer;
 import io.varve.mirror.api.Fetch;
 import io.varve.mirror.api.Fetched;
@@ -12,6 +19,7 @@ import io.varve.mirror.api.SourceFailure.Reason;
 import io.varve.mirror.api.SourceGroup;
 import io.varve.mirror.api.SourceMetadata;
 import io.varve.mirror.api.SourcePartition;
+import io.varve.proto.state.v1.StatePage;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -42,6 +50,8 @@ final class StubSource implements Source {
     final Set<String> denied = new TreeSet<>();
 
     final Map<String, Integer> members = new TreeMap<>();
+    final ClusterState state = new ClusterState(() -> new UUID(0, 0).toString(), () -> 0, TestBroker.BACKUP_KEY);
+
     boolean isDown;
     Runnable beforeOffsets = () -> {};
     private long nextId;
@@ -152,6 +162,7 @@ final class StubSource implements Source {
                 ? Answer.failed(Reason.NOT_AUTHORIZED, "not authorized")
                 : Answer.of(offsets.getOrDefault(group, new TreeMap<>()).entrySet().stream()
                         .filter(one -> queues.contains(group) == isQueue)
+                        .filter(one -> !denied.contains(one.getKey().topic()))
                         .map(one -> new GroupOffset(
                                 one.getKey().topic(), one.getKey().partition(), one.getValue(), ""))
                         .toList());
@@ -160,5 +171,20 @@ final class StubSource implements Source {
     @Override
     public CompletableFuture<Answer<Fetched>> fetch(Fetch fetch) {
         throw new AssertionError("the task does not need this");
+    }
+
+    @Override
+    public CompletableFuture<Answer<StatePage>> state(String kind, ByteString cursor) {
+        MetadataImage image = new TestImage().get();
+        return new StateExports(state, () -> image, () -> false)
+                .read(
+                        Caller.cluster(),
+                        StatePage.newBuilder()
+                                .setKind(kind)
+                                .setNext(cursor)
+                                .build()
+                                .toByteArray())
+                .handle((page, failure) -> answer(
+                        () -> failure == null ? Answer.of(page) : Answer.failed(Reason.UNAVAILABLE, "it is loading")));
     }
 }

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.varve.broker.checkpoint.GroupOffsets;
 import io.varve.broker.checkpoint.NamedPartition;
 import io.varve.broker.checkpoint.OffsetCopy;
+import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestImage;
+import io.varve.broker.state.ClusterState;
 import io.varve.group.GroupSettings;
 import io.varve.loop.Loop;
 import io.varve.metadata.Controller;
@@ -22,6 +24,8 @@ import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.image.TopicMode.Pause;
 import io.varve.metadata.image.TopicMode.PauseReason;
 import io.varve.mirror.api.Source;
+import io.varve.mirror.status.LinkHealth;
+import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.MirrorFinding;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -37,6 +41,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** The task of the link {@code old} on node 1, in virtual time, with the real metadata machine. Nothing is copied unless a test says so. */
 final class TaskWorld implements Loop, TaskPort {
@@ -65,6 +70,12 @@ final class TaskWorld implements Loop, TaskPort {
     final List<MirrorCommand> commands = new ArrayList<>();
     final List<OffsetCopy> commits = new ArrayList<>();
     Consumer<MirrorCommand> beforeCommand = command -> {};
+    ClusterState state = new ClusterState(() -> "", () -> 0, TestBroker.BACKUP_KEY);
+
+    /** The metadata of a task that has lost contact with its cluster. */
+    @Nullable
+    MetadataImage frozen;
+
     MirrorCore core;
 
     private final PriorityQueue<Event> events =
@@ -77,7 +88,7 @@ final class TaskWorld implements Loop, TaskPort {
         image.coordinate(GroupSettings.TOPIC);
         controller =
                 new Controller(command -> CompletableFuture.completedFuture(image.apply(command)), image, this::newId);
-        apply(new MirrorCommand.SetLink(LINK, MirrorCommand.NEW_LINK, "source", spec));
+        apply(new MirrorCommand.SetLink(LINK, MirrorCommand.NEW_LINK, "A".repeat(22), spec));
         core = new MirrorCore(LINK, 1, TaskSettings.of(4 << 20), this, source, this);
     }
 
@@ -111,6 +122,32 @@ final class TaskWorld implements Loop, TaskPort {
 
     void apply(MirrorCommand command) {
         assertThat(controller.mirror(command).join().rejection()).isEmpty();
+    }
+
+    void alter(boolean adopt, boolean cluster, boolean prune) {
+        LinkSpec old = link().spec();
+        apply(new MirrorCommand.SetLink(
+                LINK,
+                link().version(),
+                link().sourceClusterId(),
+                new LinkSpec(List.of(), old.topics(), old.groups(), old.configs(), 0, adopt, cluster, prune)));
+    }
+
+    void restart() {
+        core.close();
+        core = new MirrorCore(LINK, 1, TaskSettings.of(4 << 20), this, source, this);
+    }
+
+    List<String> leftovers() {
+        return core.describe().getLeftoversList().stream()
+                .map(MirrorFinding::getMessage)
+                .toList();
+    }
+
+    List<String> problems() {
+        return LinkHealth.assess(core.describe()).getProblemsList().stream()
+                .map(ClusterProblem::getReason)
+                .toList();
     }
 
     void createLocal(String topic, int partitions) {
@@ -156,7 +193,7 @@ final class TaskWorld implements Loop, TaskPort {
 
     @Override
     public MetadataImage image() {
-        return image.get();
+        return frozen == null ? image.get() : frozen;
     }
 
     @Override
@@ -182,7 +219,7 @@ final class TaskWorld implements Loop, TaskPort {
                                 .isEmpty()
                         ? UNKNOWN
                         : switch (kind) {
-                            case LOG_START -> 0L;
+                            case LOG_START, LOCAL_START -> 0L;
                             case HIGH_WATERMARK -> ends.getOrDefault(one, 0L);
                             case LAST_STABLE -> open.getOrDefault(one, ends.getOrDefault(one, 0L));
                         });
@@ -284,4 +321,22 @@ final class TaskWorld implements Loop, TaskPort {
 
     @Override
     public void close() {}
+
+    @Override
+    public ClusterState state() {
+        return state;
+    }
+
+    @Override
+    public CompletableFuture<SortedMap<String, Boolean>> listGroups() {
+        SortedMap<String, Boolean> all = new TreeMap<>();
+        offsets.keySet().forEach(name -> all.put(name, queueConfigs.containsKey(name)));
+        return CompletableFuture.completedFuture(all);
+    }
+
+    @Override
+    public CompletableFuture<String> deleteGroup(String name, boolean isQueue) {
+        offsets.remove(name);
+        return CompletableFuture.completedFuture("");
+    }
 }

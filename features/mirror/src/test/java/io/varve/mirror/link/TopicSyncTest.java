@@ -51,6 +51,7 @@ class TopicSyncTest {
     @Test
     void shouldSubmitNothingWhileNothingChanges() {
         TaskWorld idle = TaskWorld.following();
+        idle.run(10); // X27: the link records the group once.
         idle.commands.clear();
         idle.commits.clear();
 
@@ -134,6 +135,17 @@ class TopicSyncTest {
                         "message.timestamp.after.max.ms",
                         "5000"));
         assertThat(copied.refused()).isEmpty();
+    }
+
+    @Test
+    void shouldTakeMinusOneForAnUnlimitedTime() {
+        var source = new SourceConfigs(
+                Map.of("delete.retention.ms", "-1", "max.compaction.lag.ms", "-1", "segment.ms", "-1"), Set.of());
+
+        var copied = CopiedConfigs.of(source, Map.of(), FeatureRange.MIRRORING, 1 << 20);
+
+        assertThat(copied.refused()).isEmpty();
+        assertThat(copied.values()).containsEntry("delete.retention.ms", Long.toString(Long.MAX_VALUE));
     }
 
     @Test

@@ -3,6 +3,8 @@ package io.varve.mirror.source;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import io.varve.broker.state.StateExports;
 import io.varve.mirror.api.Answer;
 import io.varve.mirror.api.Fetch;
 import io.varve.mirror.api.Fetched;
@@ -20,6 +22,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -35,6 +39,7 @@ import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.types.RawTaggedField;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -44,6 +49,21 @@ class SourceRequestsTest extends SourceFixture {
             new SourcePartition("orders", ORDERS.topicId(), 1, 1, MockBroker.EPOCH);
 
     private final AtomicInteger coordinator = new AtomicInteger(1);
+
+    @Test
+    void shouldSayWhyASourceGivesNoClusterState() {
+        var response = new DescribeClusterResponseData();
+        broker.on(ApiKeys.DESCRIBE_CLUSTER, (DescribeClusterRequestData request) -> response);
+        assertThat(message(await(source.state("access", ByteString.EMPTY)), Reason.UNSUPPORTED))
+                .contains("Kafka or an older release");
+
+        response.setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code());
+        assertThat(message(await(source.state("access", ByteString.EMPTY)), Reason.NOT_AUTHORIZED))
+                .contains("super user");
+        response.setErrorCode((short) 0);
+        response.unknownTaggedFields().add(new RawTaggedField(StateExports.TAG, new byte[] {10, 9}));
+        message(await(source.state("access", ByteString.EMPTY)), Reason.MALFORMED);
+    }
 
     @Test
     void shouldListTopicsWithoutCreatingAny() {

@@ -194,6 +194,36 @@ class LinkOperationsTest {
     }
 
     @Test
+    void shouldKeepTheSettingsThatAnOlderClientDoesNotKnow() {
+        create("old", ALL.toBuilder().setCluster(true).build());
+        var request = AlterMirrorRequest.newBuilder().setName("old").setSettings(ALL);
+        operations.alterMirror(admin, request.build()).join();
+        operations.alterMirror(admin, request.clone().setBase(ALL).build()).join();
+        assertThat(describe().getSettings().getCluster()).isTrue();
+        operations
+                .alterMirror(
+                        admin,
+                        request.setSettings(ALL.toBuilder().setCluster(false)).build())
+                .join();
+        assertThat(describe().getSettings()).isEqualTo(ALL);
+    }
+
+    @Test
+    void shouldNotReportTheOldLagOfARecreatedTopic() {
+        var response = PromoteMirrorResponse.newBuilder();
+        var before = MirrorDescription.newBuilder();
+        for (String name : List.of("paused", "suspected", "following")) {
+            response.addTopicsBuilder().setName(name).setLag(-1);
+            before.addTopicsBuilder().setName(name).setLag(0);
+        }
+        before.getTopicsBuilder(0).setPauseReason("SOURCE_RECREATED");
+        response.addWarningsBuilder().setReason("LAG_UNKNOWN").setSubject("topic=suspected");
+        assertThat(ModeChanges.withLag(response.build(), before.build()).getTopicsList())
+                .map(topic -> topic.getLag())
+                .containsExactly(-1L, -1L, 0L);
+    }
+
+    @Test
     void shouldAlterAndDeleteALink() {
         create("old", ALL);
         var settings = ALL.toBuilder().putConfigs("retention.ms", "1d");
@@ -331,7 +361,7 @@ class LinkOperationsTest {
             assertThat(response.getTopics(0).getLag()).isEqualTo(60);
             assertThat(response.getWarningsList())
                     .extracting(MirrorFinding::getReason)
-                    .containsExactly("GROUPS_UNKNOWN", "NO_CHECKPOINT");
+                    .containsExactly("GROUPS_UNKNOWN", "NO_CHECKPOINT", "STATE_NOT_SELECTED");
             assertThat(mode().isWritable()).isTrue();
         }
     }
