@@ -29,6 +29,7 @@ import io.varve.metadata.command.MirrorCommand;
 import io.varve.metadata.command.StoreCheck;
 import io.varve.metadata.controller.TopicRequests;
 import io.varve.metadata.image.BrokerImage;
+import io.varve.metadata.image.ClusterConfigs;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.CommandResult.PartitionResult;
 import io.varve.metadata.image.CommandResult.ProducerIds;
@@ -38,6 +39,7 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MqttRoute;
 import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.image.RequestId;
+import io.varve.metadata.machine.EntityConfigCommands;
 import io.varve.metadata.machine.FeatureLevels;
 import io.varve.metadata.topic.TieringConfigs;
 import io.varve.proto.v1.Outcome;
@@ -168,10 +170,7 @@ public final class Controller {
     public CompletableFuture<Void> createDefaultMqttRoute(NewTopicSpec topic, boolean validateOnly) {
         var body = new CreateDefaultMqttRoute(
                 TopicRequests.create(List.of(topic), ids, seed()).topics().get(0));
-        return validateOnly
-                ? CompletableFuture.completedFuture(TopicRequests.dryRun(image.get(), body))
-                        .thenAccept(Controller::unlessRefused)
-                : changeRoutes(body);
+        return validateOnly ? dryRun(body).thenApply(r -> null) : changeRoutes(body);
     }
 
     /** Completes with the command's result, which {@link MirrorCommand} describes. */
@@ -235,10 +234,15 @@ public final class Controller {
         var now = image.get();
         return now.featureLevel() >= FeatureRange.MEMORY_BOUNDS && !(body instanceof AlterConfigs)
                 ? execute(MetadataCommand.validation(body))
-                : withStoreCheck(
-                                MetadataCommand.unfenced(body),
-                                command -> CompletableFuture.completedFuture(TopicRequests.dryRun(now, command)))
-                        .thenApply(Controller::unlessRefused);
+                : dryRun(body);
+    }
+
+    /** Answers as the command would on this node's image, and changes nothing. */
+    public CompletableFuture<CommandResult> dryRun(CommandBody body) {
+        return withStoreCheck(
+                        MetadataCommand.unfenced(body),
+                        command -> CompletableFuture.completedFuture(TopicRequests.dryRun(image.get(), command)))
+                .thenApply(Controller::unlessRefused);
     }
 
     /** Commits an entry that changes nothing. Completes with whether this node's image has it. */
@@ -347,17 +351,22 @@ public final class Controller {
     }
 
     private boolean mayEnableTiering(CommandBody body) {
-        if (body instanceof CreateTopics c) {
-            return c.topics().stream().anyMatch(topic -> TieringConfigs.isEnabled(topic.configs()));
+        boolean isBackup = ClusterConfigs.of(image.get()).isBackupEnabled(); // O21
+        if (body instanceof CommandBody.AlterEntityConfigs c) {
+            return EntityConfigCommands.enablesTiering(c);
+        } else if (body instanceof CreateTopics c) {
+            return c.topics().stream()
+                    .anyMatch(topic -> (isBackup && !topic.internal()) || TieringConfigs.isEnabled(topic.configs()));
         } else if (body instanceof AlterConfigs c) {
-            return Optional.of("true").equals(c.changes().get(TieringConfigs.ENABLE));
+            return isBackup || Optional.of("true").equals(c.changes().get(TieringConfigs.ENABLE));
         } else if (body instanceof MirrorCommand.SyncMirrorTopics c) {
             return image.get()
                     .link(c.link())
-                    .filter(link -> TieringConfigs.isEnabled(link.spec().configs()))
+                    .filter(link ->
+                            isBackup || TieringConfigs.isEnabled(link.spec().configs()))
                     .isPresent();
         }
-        return body instanceof BeginRestore;
+        return body instanceof BeginRestore || (isBackup && body instanceof CreateDefaultMqttRoute);
     }
 
     private static String sentence(Throwable failure) {

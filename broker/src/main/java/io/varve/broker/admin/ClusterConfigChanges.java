@@ -44,6 +44,9 @@ record ClusterConfigChanges(AdminContext context, AuditLog audit) {
             AdminErrors.requireNode(image, node, "");
         }
         SortedMap<String, Optional<String>> changes = validated(image, request);
+        if (changes.containsKey(ClusterConfigCatalog.BACKUP)) { // O21: it exports password verifiers.
+            caller.requireSuperUser("change " + ClusterConfigCatalog.BACKUP);
+        }
         var response = AlterClusterConfigsResponse.newBuilder()
                 .addAllConfigs(ClusterConfigDescriptions.changed(ClusterConfigs.of(image), node, changes))
                 .build();
@@ -56,7 +59,7 @@ record ClusterConfigChanges(AdminContext context, AuditLog audit) {
             throw new BrokerException(AdminErrors.of(refusal));
         });
         if (request.getValidateOnly()) {
-            return CompletableFuture.completedFuture(response);
+            return context.controllerFor(caller).dryRun(command).thenApply(valid -> response);
         }
         return context.controllerFor(caller).alterEntityConfigs(command).thenApply(done -> {
             audit.changed(caller, auditText(node, changes));
@@ -124,6 +127,11 @@ record ClusterConfigChanges(AdminContext context, AuditLog audit) {
 
     /** Refuses a default with which no topic could be created. */
     private Optional<String> beyondCluster(MetadataImage image, String name, String value) {
+        if ((name.equals(ClusterConfigCatalog.BACKUP) || name.equals(ClusterConfigCatalog.TIERED_BY_DEFAULT))
+                && image.featureLevel() < FeatureRange.CLUSTER_COPIES) {
+            return Optional.of("%s needs feature level %d, but the cluster is at level %d: finish the upgrade first"
+                    .formatted(name, FeatureRange.CLUSTER_COPIES, image.featureLevel()));
+        }
         int nodes = image.brokers().size();
         if (name.equals(ClusterConfigCatalog.REPLICATION_FACTOR) && Long.parseLong(value) > nodes) {
             return Optional.of(

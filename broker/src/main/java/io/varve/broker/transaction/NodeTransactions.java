@@ -131,6 +131,8 @@ public final class NodeTransactions implements AutoCloseable {
                         .thenApply(done -> response.setAbort(AbortTransactionResponse.getDefaultInstance()));
             case LIST_OPEN -> partitions.list(call.getListOpen()).thenApply(response::setListOpen);
             case ABORT_HANGING -> partitions.abort(call.getAbortHanging()).thenApply(response::setAbortHanging);
+            case HOLD ->
+                Futures.withBrokerErrors(coordinator.hold(call.getHold())).thenApply(response::setHoldReceipt);
             case REQUEST_NOT_SET ->
                 throw new BrokerException(
                         ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION,

@@ -5,6 +5,7 @@ import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
+import io.varve.broker.peer.LeaderRouter;
 import io.varve.broker.schema.RegistryTopic;
 import io.varve.broker.security.Caller;
 import io.varve.group.GroupCoordinator;
@@ -14,6 +15,7 @@ import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicNames;
 import io.varve.proto.internal.v1.ForwardTransactionCallRequest;
 import io.varve.proto.internal.v1.ForwardTransactionCallResponse;
+import io.varve.proto.internal.v1.MarkerHold;
 import io.varve.proto.v1.AbortHangingTransactionRequest;
 import io.varve.proto.v1.AbortHangingTransactionResponse;
 import io.varve.proto.v1.AbortTransactionRequest;
@@ -35,6 +37,8 @@ import io.varve.proto.v1.TransactionDescription;
 import io.varve.proto.v1.TransactionState;
 import io.varve.transaction.machine.PartitionId;
 import io.varve.transaction.machine.ProducerIdAndEpoch;
+import io.varve.transaction.machine.TransactionSettings;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -74,6 +78,19 @@ public final class TransactionOperations {
     /** Requires the feature level, a valid id and WRITE on it. */
     public void requireWrite(Caller caller, String id) {
         TransactionAccess.requireWrite(caller, node.image.get(), id);
+    }
+
+    /** Takes a backup's hold to the coordinator of its shard, and returns the receipt (T30). No client can call it. */
+    public CompletableFuture<Long> holdMarkers(MarkerHold hold, Duration timeout) {
+        return node.router
+                .toShard(TransactionSettings.TOPIC, hold.getShard())
+                .call(
+                        call().setHold(hold).build(),
+                        ForwardTransactionCallResponse.class,
+                        timeout,
+                        LeaderRouter.Effect.QUERY,
+                        node::call)
+                .thenApply(ForwardTransactionCallResponse::getHoldReceipt);
     }
 
     // ---- Native calls, which are forwarded once.

@@ -13,7 +13,6 @@ import io.varve.record.TransactionMarker;
 import io.varve.transaction.machine.PartitionId;
 import io.varve.transaction.machine.TransactionPort;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -48,11 +47,11 @@ final class MarkerSender {
         }
     }
 
-    private final class Delivery implements TransactionPort.Markers {
+    final class Delivery implements TransactionPort.Markers {
         final TransactionMarker marker;
         final CoordinatorPosition position;
         final Runnable onWritten;
-        final Map<PartitionId, String> pending = new HashMap<>();
+        final Map<PartitionId, String> pending = new LinkedHashMap<>();
         boolean isCancelled;
 
         Delivery(TransactionMarker marker, CoordinatorPosition position, Runnable onWritten) {
@@ -90,16 +89,20 @@ final class MarkerSender {
         return pendingCount.get();
     }
 
-    /** The first attempts are sent at the end of this turn. */
-    TransactionPort.Markers start(
+    /** The markers count as pending, but wait for {@link #start}. */
+    Delivery prepare(
             TransactionMarker marker, CoordinatorPosition position, List<PartitionId> partitions, Runnable onWritten) {
         Delivery delivery = new Delivery(marker, position, onWritten);
         for (PartitionId partition : partitions) {
             delivery.pending.put(partition, "");
-            due.add(new Attempt(delivery, partition, 0));
         }
         pendingCount.addAndGet(partitions.size());
         return delivery;
+    }
+
+    /** The first attempts are sent at the end of this turn. */
+    void start(Delivery delivery) {
+        delivery.pending.keySet().forEach(partition -> due.add(new Attempt(delivery, partition, 0)));
     }
 
     void endOfTurn() {

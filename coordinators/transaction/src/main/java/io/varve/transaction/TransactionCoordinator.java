@@ -11,6 +11,7 @@ import io.varve.coordinator.core.Timers;
 import io.varve.loop.Loop;
 import io.varve.memory.StateMemory;
 import io.varve.memory.StateShare;
+import io.varve.proto.internal.v1.MarkerHold;
 import io.varve.proto.v1.EndCause;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
@@ -54,6 +55,10 @@ public final class TransactionCoordinator implements AutoCloseable {
     private final ParkedCalls parked;
     private final AtomicInteger openCount = new AtomicInteger();
 
+    // Confined to the loop.
+    private final MarkerGate[] gates = new MarkerGate[TransactionSettings.TOPIC.shards()];
+    private int holds;
+
     /**
      * @param producerIds never returns the same id twice in the whole cluster (T4)
      * @param uncleanEpochs returns the leader epoch of a shard's last unclean recovery, or 0, from metadata that is no older than its leadership
@@ -90,8 +95,14 @@ public final class TransactionCoordinator implements AutoCloseable {
     }
 
     private TransactionMachine newMachine(int shard, Timers timers) {
+        gates[shard] = new MarkerGate(runtime.loop(), markers); // T30: a hold does not survive a reload.
         return new TransactionMachine(
-                settings, runtime.epoch(shard), uncleanEpochs.applyAsInt(shard), timers, new Port(), memory);
+                settings,
+                runtime.epoch(shard),
+                uncleanEpochs.applyAsInt(shard),
+                timers,
+                new Port(gates[shard]),
+                memory);
     }
 
     private void endOfTurn() {
@@ -133,6 +144,18 @@ public final class TransactionCoordinator implements AutoCloseable {
     /** See {@link TransactionMachine#abort(String)}. */
     public CompletableFuture<Done> abort(String id) {
         return call(id, (machine, newProducerId) -> machine.abort(id)).result;
+    }
+
+    /** Starts or releases a hold (T30). It was unbroken if both calls return the same receipt. */
+    public CompletableFuture<Long> hold(MarkerHold request) {
+        int shard = request.getShard();
+        return request.getRelease()
+                ? runtime.write(shard, machine -> TransactionMachine.confirmed(gates[shard].release(request.getId())))
+                : runtime.read(
+                                shard,
+                                (machine, offset) -> gates[shard].hold(
+                                        request.getId(), ((long) runtime.epoch(shard) << 32) + ++holds))
+                        .thenCompose(drained -> drained);
     }
 
     /** See {@link TransactionMachine#describe}. */
@@ -242,13 +265,19 @@ public final class TransactionCoordinator implements AutoCloseable {
     }
 
     private final class Port implements TransactionPort {
+        private final MarkerGate gate;
+
+        Port(MarkerGate gate) {
+            this.gate = gate;
+        }
+
         @Override
         public Markers writeMarkers(
                 TransactionMarker marker,
                 CoordinatorPosition position,
                 List<PartitionId> partitions,
                 Runnable onWritten) {
-            return markers.start(marker, position, partitions, onWritten);
+            return gate.write(marker, position, partitions, onWritten);
         }
 
         @Override

@@ -2,6 +2,7 @@
 package io.varve.metadata.image;
 
 import io.varve.metadata.topic.KafkaConfigs;
+import io.varve.metadata.topic.TieringConfigs;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.metadata.topic.TopicConfigKey;
 import io.varve.metadata.topic.TopicConfigKey.Kind;
@@ -32,6 +33,9 @@ public final class ClusterConfigCatalog {
     public static final String HEALING_REPLACE_AFTER_MS = "healing.replace.after.ms";
     public static final String HEALING_REBALANCE = "healing.rebalance.enable";
     public static final String HEALING_RATE = "healing.bytes.per.second";
+    public static final String BACKUP = "backup.enable";
+
+    public static final String TIERED_BY_DEFAULT = TOPIC_DEFAULT + TieringConfigs.ENABLE;
 
     private static final long MAX_RATE = 64L << 30;
     private static final long YEAR_MILLIS = 366L * 24 * 60 * 60 * 1000;
@@ -76,7 +80,7 @@ public final class ClusterConfigCatalog {
 
     private static SortedMap<String, ClusterConfigKey> keys() {
         var keys = new TreeMap<String, ClusterConfigKey>();
-        Stream.of(topicDefaults(), topicSizes(), nodeKeys(), healingKeys())
+        Stream.of(topicDefaults(), topicSizes(), nodeKeys(), healingKeys(), backupKeys())
                 .flatMap(List::stream)
                 .forEach(key -> keys.put(key.name(), key));
         return Collections.unmodifiableSortedMap(keys);
@@ -172,6 +176,26 @@ public final class ClusterConfigCatalog {
                         "for reassignments that start afterwards",
                         "The throttle of the reassignments that the cluster starts by itself, for each leader's node;"
                                 + " 0 means no limit."));
+    }
+
+    private static List<ClusterConfigKey> backupKeys() {
+        var flag = new OneOf(List.of("false", "true"));
+        return List.of(
+                ofCluster(
+                        BACKUP,
+                        flag,
+                        "false",
+                        "at once",
+                        "Whether the whole cluster is backed up to the remote store. It tiers every topic that does"
+                                + " not have remote.storage.enable=false. Only a super user can change it. It needs"
+                                + " feature level 13."),
+                ofCluster(
+                        TIERED_BY_DEFAULT,
+                        flag,
+                        "false",
+                        NEW_TOPICS,
+                        "The value of remote.storage.enable for topics that are created without it. It needs feature"
+                                + " level 13."));
     }
 
     private static ClusterConfigKey ofCluster(

@@ -14,6 +14,11 @@ public record ClusterConfigs(EntityConfigs entities) {
     /** In place of a node id, it means the whole cluster. */
     public static final int CLUSTER = 0;
 
+    /** The entity and the key under which the controller stores the writer id (O22). */
+    public static final String BACKUP_ENTITY = "backup";
+
+    public static final String BACKUP_WRITER = "writer";
+
     public static ClusterConfigs of(MetadataImage image) {
         return new ClusterConfigs(image.entityConfigs());
     }
@@ -52,5 +57,15 @@ public record ClusterConfigs(EntityConfigs entities) {
             }
         }
         return defaults;
+    }
+
+    /** Whether the whole cluster is backed up (O21). */
+    public boolean isBackupEnabled() {
+        return "true".equals(entities.cluster().get(ClusterConfigCatalog.BACKUP));
+    }
+
+    /** Returns the id under which this cluster writes backups (O22), or an empty string if it has none yet. */
+    public String backupWriter() {
+        return entities.of(EntityType.CLUSTER, BACKUP_ENTITY).getOrDefault(BACKUP_WRITER, "");
     }
 }

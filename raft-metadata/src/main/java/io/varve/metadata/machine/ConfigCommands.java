@@ -34,6 +34,7 @@ final class ConfigCommands {
         c.changes()
                 .forEach((name, change) ->
                         change.ifPresentOrElse(value -> configs.put(name, value), () -> configs.remove(name)));
+        configs.putAll(TieringCommands.withBackup(draft.image(), topic.internal(), configs));
         var problems = problems(draft.image().featureLevel(), topic, c.changes(), configs);
         if (!problems.isEmpty()) {
             return refused(topic, String.join("; ", problems));

@@ -2,9 +2,11 @@
 package io.varve.metadata.machine;
 
 import io.varve.metadata.command.CommandBody.AlterEntityConfigs;
+import io.varve.metadata.image.ClusterConfigCatalog;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.CommandResult.Done;
 import io.varve.metadata.image.CommandResult.Rejected;
+import io.varve.metadata.image.EntityType;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord.EntityConfigRecord;
@@ -13,8 +15,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
-/** Changes the configs of an entity: all changes of a command, or none. It checks their sizes, but not their meaning. */
+/** Changes the configs of an entity: all changes of a command, or none. It checks their sizes, and of their meaning only O21. */
 public final class EntityConfigCommands {
 
     /** The limit on a name, a key and a value, each. */
@@ -29,7 +32,7 @@ public final class EntityConfigCommands {
     private EntityConfigCommands() {}
 
     static CommandResult alter(Draft draft, AlterEntityConfigs command) {
-        var refusal = refusal(draft.image(), command);
+        var refusal = refusal(draft.image(), command).or(() -> TieringCommands.applyClusterConfigs(draft, command));
         if (refusal.isPresent()) {
             return new Rejected(refusal.get());
         }
@@ -38,6 +41,15 @@ public final class EntityConfigCommands {
             draft.emit(new EntityConfigRecord(command.type(), command.name(), next));
         }
         return new Done();
+    }
+
+    /** Whether the command needs a remote store (O21). */
+    public static boolean enablesTiering(AlterEntityConfigs command) {
+        return command.type() == EntityType.CLUSTER
+                && command.name().isEmpty()
+                && Stream.of(ClusterConfigCatalog.BACKUP, ClusterConfigCatalog.TIERED_BY_DEFAULT)
+                        .anyMatch(name ->
+                                Optional.of("true").equals(command.changes().get(name)));
     }
 
     /** Returns the configs that the entity has after a command that is not refused. */

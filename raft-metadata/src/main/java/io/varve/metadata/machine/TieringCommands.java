@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.machine;
 
+import io.varve.metadata.command.CommandBody.AlterEntityConfigs;
 import io.varve.metadata.command.CommandBody.BeginRestore;
 import io.varve.metadata.command.CommandBody.FinishRestore;
 import io.varve.metadata.command.CommandBody.ForgetPrefix;
 import io.varve.metadata.command.CommandBody.LoadRestore;
 import io.varve.metadata.command.CommandBody.TopicToCreate;
+import io.varve.metadata.image.ClusterConfigCatalog;
+import io.varve.metadata.image.ClusterConfigs;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.CommandResult.Done;
 import io.varve.metadata.image.CommandResult.Rejected;
@@ -47,6 +50,47 @@ final class TieringCommands {
     private static final int MAX_RESTORED_EPOCH = 1 << 30;
 
     private TieringCommands() {}
+
+    /** O21: returns a topic's configs with tiering enabled, if the cluster is backed up and they leave it open. */
+    static SortedMap<String, String> withBackup(
+            MetadataImage image, boolean isInternal, SortedMap<String, String> configs) {
+        var all = new TreeMap<>(configs);
+        if (!isInternal && ClusterConfigs.of(image).isBackupEnabled()) {
+            all.putIfAbsent(TieringConfigs.ENABLE, "true");
+        }
+        return all;
+    }
+
+    /** O21: checks a change of the cluster's configs, and tiers the topics if it enables the backup. A refusal changes nothing. */
+    static Optional<MetadataError> applyClusterConfigs(Draft draft, AlterEntityConfigs command) {
+        if (!EntityConfigCommands.enablesTiering(command)) {
+            return Optional.empty();
+        }
+        if (storeId(draft).isEmpty()) { // O1
+            String problem = draft.storeCheck().problem();
+            return Optional.of(MetadataError.of(
+                    ErrorReason.ERROR_REASON_INVALID_CONFIG,
+                    "the cluster's topics cannot be tiered: "
+                            + (problem.isEmpty() ? "the store was not checked, so repeat the command" : problem)));
+        }
+        boolean isBackup = Optional.of("true").equals(command.changes().get(ClusterConfigCatalog.BACKUP));
+        List<TopicImage> topics = draft.image().topics().all().stream()
+                .filter(topic ->
+                        isBackup && !topic.internal() && !topic.configs().containsKey(TieringConfigs.ENABLE))
+                .toList();
+        var refusal = topics.stream()
+                .flatMap(topic -> changeRefusal(
+                        draft, topic, with(topic, TieringConfigs.ENABLE).configs())
+                        .stream())
+                .findFirst();
+        if (refusal.isEmpty()) {
+            topics.forEach(topic -> {
+                draft.emit(with(topic, TieringConfigs.ENABLE));
+                changed(draft, topic);
+            });
+        }
+        return refusal;
+    }
 
     /** @param topic has the wanted configs, each of which is valid by itself */
     static Optional<MetadataError> creationRefusal(Draft draft, TopicImage topic) {
@@ -158,8 +202,12 @@ final class TieringCommands {
 
     /** Returns the record that suspends the topic's total retention. */
     static TopicRecord held(TopicImage topic) {
+        return with(topic, TieringConfigs.RETENTION_HOLD);
+    }
+
+    private static TopicRecord with(TopicImage topic, String flag) {
         var configs = new TreeMap<>(topic.configs());
-        configs.put(TieringConfigs.RETENTION_HOLD, "true");
+        configs.put(flag, "true");
         return new TopicRecord(topic.id(), topic.name(), configs, topic.durability());
     }
 

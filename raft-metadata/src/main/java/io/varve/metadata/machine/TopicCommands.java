@@ -55,7 +55,8 @@ final class TopicCommands {
             return TopicResult.of(sameId.get());
         }
         int replicationFactor = replicationFactor(draft.image(), t);
-        var wanted = TopicImage.of(t.topicId(), t.name(), t.configs(), durability(t));
+        var configs = TieringCommands.withBackup(draft.image(), t.internal(), t.configs());
+        var wanted = TopicImage.of(t.topicId(), t.name(), configs, durability(t));
         var refusal = refusal(draft.image(), t, replicationFactor)
                 .or(() -> TieringCommands.creationRefusal(draft, wanted))
                 .or(() -> SchemaGuard.registryRefusal(draft.image(), wanted, t.partitions()))
@@ -68,7 +69,7 @@ final class TopicCommands {
             return TopicResult.failed(
                     t.name(), t.topicId(), assignments.refusal().get().about(t.name()));
         }
-        draft.emit(new TopicRecord(t.topicId(), t.name(), t.configs(), durability(t)));
+        draft.emit(new TopicRecord(t.topicId(), t.name(), configs, durability(t)));
         var topic = draft.image().topic(t.topicId()).orElseThrow();
         NewPartitions.emit(draft, topic, minIsr(t, replicationFactor), 0, assignments.replicas());
         if (topic.isTiered()) {

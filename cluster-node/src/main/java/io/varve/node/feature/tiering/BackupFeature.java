@@ -56,12 +56,14 @@ public final class BackupFeature implements Feature {
         node.servePublic(new ServiceBinder(RemoteServiceGrpc.getServiceDescriptor(), node.calls())
                 .async(RemoteServiceGrpc.getListRemotePrefixesMethod(), admin::list)
                 .async(RemoteServiceGrpc.getRestoreTopicsMethod(), admin::restore)
+                .async(RemoteServiceGrpc.getRestoreClusterStateMethod(), admin::restoreState)
                 .async(RemoteServiceGrpc.getDescribeRestoresMethod(), admin::describe)
                 .async(RemoteServiceGrpc.getPurgeRemotePrefixMethod(), admin::purge));
         node.serve(new ServiceBinder(BackupServiceGrpc.getServiceDescriptor(), node.calls())
                 .peer(BackupServiceGrpc.getForwardBackupCallMethod(), admin::answer));
         node.metrics().collect(new BackupMetrics(this::status));
         broker = served;
+        served.admin().topics().beforeDeletion((topics, limit) -> backups().beforeDeletion(topics, limit));
         imageChanged();
     }
 
@@ -90,7 +92,8 @@ public final class BackupFeature implements Feature {
                 node.controller(),
                 node.writer(),
                 node::isActiveController,
-                clock::readWithoutStoring);
+                clock::readWithoutStoring,
+                tiering.uploads());
         backups = new Backups(
                 loop,
                 tiering.store(),

@@ -300,6 +300,11 @@ public final class TransactionMachine implements StateMachine {
         return write(id, state, state.prepared(decision, timers.wallMillis()), answer);
     }
 
+    /** T30: answers after a write, which a deposed coordinator cannot commit. No id is empty, so the tombstone changes nothing. */
+    public static <A> Step<A> confirmed(A answer) {
+        return Step.of(List.of(new IdRecord("", null)), answer);
+    }
+
     /** T3: a refusal rewrites the id's record, so that a deposed coordinator cannot give it. */
     private <A> Step<Answer<A>> refuse(String id, @Nullable IdState state, Error refusal) {
         return Step.of(List.of(new IdRecord(id, state)), Answer.refused(refusal));

@@ -59,7 +59,7 @@ final class NodeTiering {
         this.reader = new RemoteReader(checked, CACHE_BYTES, 2, loop::post);
         this.tiering = new Tiering(loop, checked, reader, settings(world), random::nextLong);
         PeerCalls peers = new SimPeerCalls(node, new ClientMachine(host.process(), world.network(), random));
-        this.port = new SimBackupPort(node, control, new LeaderRouter(peers, control.source()::image), loop);
+        this.port = new SimBackupPort(node, control, new LeaderRouter(peers, control.source()::image), loop, tiering);
         this.backups = new Backups(loop, checked, BACKUPS, port, random::nextLong);
         new NodeCompaction(node, loop, random);
         loop.post(this::checkBounds);

@@ -84,6 +84,14 @@ final class NodeTransactions {
         this.admissions = new WriteAdmissions(local, new LeaderRouter(peers, replicas::heard));
     }
 
+    TransactionCoordinator coordinator() {
+        return coordinator;
+    }
+
+    WriteAdmissions admissions() {
+        return admissions;
+    }
+
     InternalTopic topic() {
         return local.topic();
     }
@@ -131,13 +139,13 @@ final class NodeTransactions {
         return callback -> check.ask(verdict -> limbo.passAnswer(() -> callback.accept(verdict)));
     }
 
-    private CompletableFuture<?> answer(Message request) {
+    CompletableFuture<?> answer(Message request) {
         return request instanceof AdmitWriteRequest admit
                 ? local.admit(admit)
                 : markers.write((WriteMarkersRequest) request);
     }
 
-    private CompletableFuture<?> coordinate(TransactionRequest request) {
+    CompletableFuture<?> coordinate(TransactionRequest request) {
         if (request instanceof TransactionRequest.Init init) {
             return local.init(init.id(), init.timeoutMillis(), init.given());
         } else if (request instanceof TransactionRequest.Add add) {

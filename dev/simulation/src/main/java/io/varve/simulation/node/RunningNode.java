@@ -160,7 +160,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
 
     /** Begins to work. */
     void start() {
-        if (world.plan().shape().transactions()) {
+        if (world.plan().shape().transactions() || CutTraffic.isIn(world.plan())) {
             groups.attach(new NodeTransactions(host, world, this, front, this::openLoop));
         }
         if (world.plan().shape().queues()) {

@@ -9,10 +9,18 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.group.CheckpointCalls;
 import io.varve.broker.peer.LeaderRouter;
+import io.varve.broker.state.BackupKey;
+import io.varve.broker.state.ClusterState;
 import io.varve.loop.Loop;
 import io.varve.metadata.Controller;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.proto.internal.v1.AdmitWriteRequest;
 import io.varve.proto.internal.v1.ForwardGroupCallRequest;
+import io.varve.proto.internal.v1.MarkerHold;
+import io.varve.proto.internal.v1.UploadNowRequest;
+import io.varve.proto.internal.v1.UploadResult;
+import io.varve.proto.internal.v1.UploadTarget;
+import io.varve.proto.internal.v1.WriteMarkersRequest;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Isolation;
 import io.varve.proto.v1.OffsetQuery;
@@ -23,10 +31,14 @@ import io.varve.replication.OffsetAnswer;
 import io.varve.replication.Partition;
 import io.varve.replication.ReadIsolation;
 import io.varve.replication.RejectReason;
+import io.varve.simulation.tiering.CutChecks;
 import io.varve.storage.Chunk;
 import io.varve.storage.LogId;
 import io.varve.storage.RetentionClock;
 import io.varve.tiering.backup.BackupPort;
+import io.varve.tiering.check.ClusterUploads;
+import io.varve.tiering.core.Tiering;
+import io.varve.transaction.machine.TransactionSettings;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -34,7 +46,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** Serves the backups of a simulated process. Its calls to other nodes cross the simulated network. The cluster has one group and no queues. */
+/** Serves the backups of a simulated process. Its calls to other nodes cross the simulated network. The cluster has two groups and no queues. */
 final class SimBackupPort implements BackupPort {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
     private static final Int64Value NO_OFFSET = Int64Value.of(UNKNOWN);
@@ -44,9 +56,14 @@ final class SimBackupPort implements BackupPort {
     private final LeaderRouter router;
     private final Loop loop;
     private final CheckpointCalls groups;
+    private final ClusterUploads uploads;
+    private final ClusterState state;
     private final RetentionClock retentionClock = new RetentionClock(RetentionClock.UNKNOWN);
+    private int cuts;
 
-    SimBackupPort(RunningNode node, ControlPlane control, LeaderRouter router, Loop loop) {
+    SimBackupPort(RunningNode node, ControlPlane control, LeaderRouter router, Loop loop, Tiering tiering) {
+        this.uploads = new ClusterUploads(router, tiering::uploadNow);
+        this.state = new ClusterState(() -> "simulated", loop::nowMillis, BackupKey.NONE);
         this.node = node;
         this.control = control;
         this.router = router;
@@ -94,7 +111,46 @@ final class SimBackupPort implements BackupPort {
                 .toList());
     }
 
-    CompletableFuture<? extends Message> answer(Message request) {
+    @Override
+    public ClusterState state() {
+        return state;
+    }
+
+    @Override
+    public CompletableFuture<List<GroupOffsets>> readConsumerGroups(Set<String> topics) {
+        // A slow response lets transactions end in the middle of a cut, and sometimes outlasts the hold.
+        long nanos = Duration.ofMillis(++cuts % 7 == 3 ? 2_100 : 200).toNanos();
+        CompletableFuture<Void> delay = new CompletableFuture<>();
+        loop.schedule(nanos, () -> delay.complete(null));
+        return readAllGroups(topics).thenCombine(delay, (read, elapsed) -> read);
+    }
+
+    @Override
+    public CompletableFuture<List<UploadResult>> upload(List<UploadTarget> targets, Duration wait) {
+        return uploads.upload(targets, wait);
+    }
+
+    @Override
+    public CompletableFuture<Long> holdMarkers(MarkerHold hold) {
+        return router.toShard(TransactionSettings.TOPIC, hold.getShard())
+                .call(hold, Int64Value.class, TIMEOUT, LeaderRouter.Effect.QUERY, same -> bounded(holdHere(same)))
+                .thenApply(Int64Value::getValue);
+    }
+
+    private CompletableFuture<Int64Value> holdHere(MarkerHold hold) {
+        return Futures.withBrokerErrors(
+                        node.groups().transactions().coordinator().hold(hold))
+                .thenApply(Int64Value::of);
+    }
+
+    CompletableFuture<?> answer(Message request) {
+        if (request instanceof UploadNowRequest upload) {
+            return uploads.local().apply(upload);
+        } else if (request instanceof MarkerHold hold) {
+            return holdHere(hold);
+        } else if (request instanceof AdmitWriteRequest || request instanceof WriteMarkersRequest) {
+            return node.groups().transactions().answer(request);
+        }
         return request instanceof OffsetQuery query ? offset(query) : groups.answer((ForwardGroupCallRequest) request);
     }
 
@@ -126,12 +182,16 @@ final class SimBackupPort implements BackupPort {
 
     @Override
     public CompletableFuture<List<GroupOffsets>> readAllGroups(Set<String> topics) {
-        return readGroup(TieringTraffic.GROUP, false).thenApply(group -> {
-            if (!group.problem().isEmpty()) {
-                throw new BrokerException(ErrorReason.ERROR_REASON_COORDINATOR_NOT_AVAILABLE, group.problem());
-            }
-            return List.of(group.only(partition -> topics.contains(partition.topic())));
-        });
+        return bounded(groups.read(List.of(TieringTraffic.GROUP, CutChecks.GROUP)))
+                .thenApply(all -> all.stream()
+                        .map(group -> {
+                            if (!group.problem().isEmpty()) {
+                                throw new BrokerException(
+                                        ErrorReason.ERROR_REASON_COORDINATOR_NOT_AVAILABLE, group.problem());
+                            }
+                            return group.only(partition -> topics.contains(partition.topic()));
+                        })
+                        .toList());
     }
 
     @Override

@@ -3,14 +3,19 @@ package io.varve.tiering.backup;
 
 import io.varve.broker.checkpoint.GroupOffsets;
 import io.varve.broker.checkpoint.OffsetCopy;
+import io.varve.broker.state.ClusterState;
 import io.varve.metadata.Controller;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.proto.internal.v1.MarkerHold;
+import io.varve.proto.internal.v1.UploadResult;
+import io.varve.proto.internal.v1.UploadTarget;
 import io.varve.proto.v1.OffsetQuery;
 import io.varve.replication.AppendResult;
 import io.varve.replication.LeaderState;
 import io.varve.replication.OffsetAnswer;
 import io.varve.storage.LogId;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -60,4 +65,20 @@ public interface BackupPort {
 
     /** As {@code Partition.trimCopy}, on this node's replica. */
     CompletableFuture<OffsetAnswer> trim(LogId log, int leaderEpoch, long offset);
+
+    /** As {@link #readAllGroups}, without the queues. */
+    CompletableFuture<List<GroupOffsets>> readConsumerGroups(Set<String> topics);
+
+    /** Asks a transaction coordinator to start or release a hold, and returns its receipt (T30). */
+    CompletableFuture<Long> holdMarkers(MarkerHold hold);
+
+    /** As {@code ClusterUploads.upload}. */
+    CompletableFuture<List<UploadResult>> upload(List<UploadTarget> targets, Duration wait);
+
+    ClusterState state();
+
+    /** Deletes the MQTT topic and route that this cluster has created by itself, and fails if they are in use. */
+    default CompletableFuture<Void> releaseDefaultMqttTopic() {
+        return CompletableFuture.completedFuture(null);
+    }
 }

@@ -15,9 +15,14 @@ import io.varve.proto.v1.ListRemotePrefixesRequest;
 import io.varve.proto.v1.ListRemotePrefixesResponse;
 import io.varve.proto.v1.PurgeRemotePrefixRequest;
 import io.varve.proto.v1.PurgeRemotePrefixResponse;
+import io.varve.proto.v1.RestoreClusterStateRequest;
+import io.varve.proto.v1.RestoreClusterStateResponse;
 import io.varve.proto.v1.RestoreTopicsRequest;
 import io.varve.proto.v1.RestoreTopicsResponse;
 import io.varve.tiering.store.ObjectStore;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -45,6 +50,22 @@ public final class Backups implements AutoCloseable {
         public static final Status NONE = new Status(0, "", "");
     }
 
+    /**
+     * The points from which the whole cluster can be restored (O22). A time is in milliseconds since the Unix epoch, and 0 if there is no such point.
+     *
+     * @param writer empty until this controller has read its points from the store
+     * @param obstacle what holds both points back; empty if nothing does
+     * @param cutObstacle why the newest restorable point is not consistent; empty if it is, or if an earlier controller wrote it
+     * @param omitted by kind of state, why the newest restorable point lacks it
+     */
+    public record Protection(
+            String writer,
+            long restorableMillis,
+            long consistentMillis,
+            String obstacle,
+            String cutObstacle,
+            Map<String, String> omitted) {}
+
     /** The work of one term as the active controller. */
     private record Duties(Checkpointer checkpointer, Purger purger, Restorer restorer) {}
 
@@ -52,6 +73,7 @@ public final class Backups implements AutoCloseable {
     private final BackupPort port;
     private final RandomGenerator random;
     private final CompactedLoader loader;
+    private final FinalBackups finalBackups;
     private @Nullable Duties duties;
     private int surveys;
     private volatile Status status = Status.NONE; // volatile: written by the loop, read by any thread
@@ -61,6 +83,7 @@ public final class Backups implements AutoCloseable {
         this.bucket = new Bucket(loop, store, settings);
         this.port = port;
         this.random = random;
+        this.finalBackups = new FinalBackups(bucket, port, random);
         this.loader = new CompactedLoader(bucket, port);
         loop.post(this::tick);
     }
@@ -89,7 +112,9 @@ public final class Backups implements AutoCloseable {
     private Duties duties() {
         if (duties == null) {
             duties = new Duties(
-                    new Checkpointer(bucket, port), new Purger(bucket, port), new Restorer(bucket, port, random));
+                    new Checkpointer(bucket, port, random),
+                    new Purger(bucket, port),
+                    new Restorer(bucket, port, random));
         }
         return duties;
     }
@@ -103,6 +128,14 @@ public final class Backups implements AutoCloseable {
         }
     }
 
+    /** Answers from memory, and only on the active controller. The points advance only with {@code backup.enable}. */
+    public CompletableFuture<Protection> protection() {
+        return onLoop(() -> {
+            requireActiveController(port);
+            return CompletableFuture.completedFuture(duties().checkpointer().protection());
+        });
+    }
+
     public Status status() {
         return status;
     }
@@ -113,6 +146,10 @@ public final class Backups implements AutoCloseable {
 
     public CompletableFuture<RestoreTopicsResponse> restore(RestoreTopicsRequest request) {
         return survey(() -> new RestorePlan(bucket, port, random, request).run());
+    }
+
+    public CompletableFuture<RestoreClusterStateResponse> restoreState(RestoreClusterStateRequest request) {
+        return survey(() -> ClusterRestore.step(bucket, port, request));
     }
 
     public CompletableFuture<DescribeRestoresResponse> describe(DescribeRestoresRequest request) {
@@ -136,8 +173,13 @@ public final class Backups implements AutoCloseable {
     public CompletableFuture<PurgeRemotePrefixResponse> purge(PurgeRemotePrefixRequest request) {
         return onLoop(() -> {
             requireActiveController(port);
-            return duties().purger().purge(Catalog.parse(request.getId()));
+            return duties().purger().purge(request.getId());
         });
+    }
+
+    /** See {@link io.varve.broker.admin.FinalBackup#complete}. */
+    public CompletableFuture<Map<String, String>> beforeDeletion(List<TopicImage> topics, Duration limit) {
+        return onLoop(() -> finalBackups.complete(topics, limit));
     }
 
     /** Answers a purge with {@code forget}, on any node. It needs no store, because it is the way out when the store is lost (O1). */

@@ -7,13 +7,17 @@ import io.varve.broker.checkpoint.OffsetCopy;
 import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.data.PartitionWriter;
 import io.varve.broker.error.BrokerException;
-import io.varve.broker.error.Futures;
 import io.varve.broker.group.BoundedReads;
 import io.varve.broker.queue.admin.QueueCopies;
 import io.varve.broker.security.Caller;
+import io.varve.broker.state.ClusterState;
+import io.varve.group.GroupSettings;
 import io.varve.metadata.Controller;
 import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.proto.internal.v1.MarkerHold;
+import io.varve.proto.internal.v1.UploadResult;
+import io.varve.proto.internal.v1.UploadTarget;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.GroupListing;
@@ -26,6 +30,7 @@ import io.varve.replication.LeaderState;
 import io.varve.replication.OffsetAnswer;
 import io.varve.replication.Partition;
 import io.varve.storage.LogId;
+import io.varve.tiering.check.ClusterUploads;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,6 +43,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,12 +57,20 @@ public record BrokerBackupPort(
         Controller controller,
         PartitionWriter writer,
         BooleanSupplier isActive,
-        LongSupplier retentionClock)
+        LongSupplier retentionClock,
+        ClusterUploads uploads)
         implements BackupPort {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerBackupPort.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final long APPEND_TIMEOUT_MILLIS = 30_000;
     private static final int GROUPS_AT_ONCE = 64;
+    private static final List<String> GROUP_OF_EACH_SHARD = Bucket.numbers(GroupSettings.TOPIC.shards()).stream()
+            .flatMap(shard -> Stream.iterate(0, n -> n + 1)
+                    .map(n -> "__varve_backup_" + n)
+                    .filter(name -> GroupSettings.TOPIC.shardOf(name) == shard)
+                    .findFirst()
+                    .stream())
+            .toList();
 
     private static Caller node() {
         return Caller.cluster().during("Backup", "", TIMEOUT);
@@ -100,15 +114,50 @@ public record BrokerBackupPort(
     }
 
     @Override
-    public CompletableFuture<List<GroupOffsets>> readAllGroups(Set<String> topics) {
+    public ClusterState state() {
+        return broker.state();
+    }
+
+    @Override
+    public CompletableFuture<Void> releaseDefaultMqttTopic() {
+        return broker.mqtt().releaseDefaultTopic();
+    }
+
+    @Override
+    public CompletableFuture<List<UploadResult>> upload(List<UploadTarget> targets, Duration wait) {
+        return uploads.upload(targets, wait);
+    }
+
+    @Override
+    public CompletableFuture<Long> holdMarkers(MarkerHold hold) {
+        return bounded(broker.transactions().holdMarkers(hold, TIMEOUT));
+    }
+
+    /** A node lists only the shards that it knows it leads, so a read of each shard first proves that all leaders know (O23). */
+    @Override
+    public CompletableFuture<List<GroupOffsets>> readConsumerGroups(Set<String> topics) {
         Reading reading = new Reading(topics);
+        List<String> probes = image().topic(GroupSettings.TOPIC.name()).isPresent() ? GROUP_OF_EACH_SHARD : List.of();
+        return new Reading(Set.of())
+                .add(List.of(), probes, broker.groups().checkpoints()::read)
+                .thenCompose(probed -> addConsumerGroups(reading))
+                .thenApply(read -> reading.groups);
+    }
+
+    private CompletableFuture<Void> addConsumerGroups(Reading reading) {
         return bounded(broker.groups().listGroups(node(), ListGroupsRequest.getDefaultInstance()))
                 .thenCompose(listed -> reading.add(
                         listed.getErrorsList(),
                         listed.getGroupsList().stream()
                                 .map(GroupListing::getGroup)
                                 .toList(),
-                        broker.groups().checkpoints()::read))
+                        broker.groups().checkpoints()::read));
+    }
+
+    @Override
+    public CompletableFuture<List<GroupOffsets>> readAllGroups(Set<String> topics) {
+        Reading reading = new Reading(topics);
+        return addConsumerGroups(reading)
                 .thenCompose(read ->
                         bounded(broker.queues().admin().listQueues(node(), ListQueuesRequest.getDefaultInstance())))
                 .thenCompose(listed -> reading.add(
@@ -117,9 +166,7 @@ public record BrokerBackupPort(
                                 .filter(queue -> queue.getTopicsList().stream().anyMatch(topics::contains))
                                 .map(QueueListing::getQueue)
                                 .toList(),
-                        queues -> Futures.all(queues.stream()
-                                .map(broker.queues().admin().copies()::read)
-                                .toList())))
+                        broker.queues().admin().copies()::readAll))
                 .thenApply(read -> reading.groups);
     }
 
@@ -128,6 +175,7 @@ public record BrokerBackupPort(
         final List<GroupOffsets> groups = new ArrayList<>();
         private final Set<String> topics;
         private long offsets;
+        private long progressBytesLeft = GroupOffsets.PROGRESS_BYTES_MAX;
 
         Reading(Set<String> topics) {
             this.topics = topics;
@@ -155,7 +203,9 @@ public record BrokerBackupPort(
                         ErrorReason.ERROR_REASON_COORDINATOR_NOT_AVAILABLE,
                         "group " + group.group() + " cannot be read: " + group.problem());
             }
-            GroupOffsets kept = group.only(partition -> topics.contains(partition.topic()));
+            GroupOffsets kept =
+                    group.only(partition -> topics.contains(partition.topic())).within(progressBytesLeft);
+            progressBytesLeft -= kept.progressBytes();
             offsets += kept.offsets().size();
             if (offsets > 4 * BoundedReads.OFFSETS_MAX) {
                 throw new BrokerException(

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.tiering.backup;
 
+import com.google.protobuf.ByteString;
 import io.varve.broker.checkpoint.GroupOffsets;
+import io.varve.broker.state.SchemaIds;
+import io.varve.metadata.image.ClusterConfigs;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.image.TopicImage;
@@ -15,11 +18,13 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,6 +43,8 @@ final class Checkpointer {
     private final BackupPort port;
     private final BackupSettings settings;
 
+    private final ClusterPoints points;
+    private boolean isBackupEnabled;
     private long seenIndex = -1;
     private SortedMap<RemotePrefix, Checkpoint> topics = new TreeMap<>();
     private boolean isBusy;
@@ -53,7 +60,8 @@ final class Checkpointer {
     private long completeMillis;
     private String problem = "";
 
-    Checkpointer(Bucket bucket, BackupPort port) {
+    Checkpointer(Bucket bucket, BackupPort port, RandomGenerator random) {
+        this.points = new ClusterPoints(bucket, port, random);
         this.bucket = bucket;
         this.port = port;
         this.settings = bucket.settings;
@@ -75,6 +83,10 @@ final class Checkpointer {
                         + " s, so its restore point is not advancing" + (problem.isEmpty() ? "" : ": " + problem);
     }
 
+    Backups.Protection protection() {
+        return points.protection(topics.isEmpty() ? "the cluster has no tiered topic" : problem);
+    }
+
     void tick() {
         MetadataImage image = port.image();
         long now = bucket.nowMillis();
@@ -82,17 +94,19 @@ final class Checkpointer {
             seenIndex = image.index();
             SortedMap<RemotePrefix, Checkpoint> before = topics;
             topics = describe(image);
-            dueMillis = topics.equals(before) ? dueMillis : now;
+            boolean wasBackupEnabled = isBackupEnabled;
+            isBackupEnabled = ClusterConfigs.of(image).isBackupEnabled();
+            dueMillis = topics.equals(before) && isBackupEnabled == wasBackupEnabled ? dueMillis : now;
         }
         if (topics.isEmpty()) {
             completeMillis = now;
-        } else if (!isBusy && now >= Math.max(dueMillis, earliestMillis)) {
+        } else if (!isBusy && now >= earliestMillis && (now >= dueMillis || points.isRetryDue())) {
             isBusy = true;
             earliestMillis = now + settings.retryMillis();
             dueMillis = now + settings.intervalMillis();
-            SortedMap<RemotePrefix, Checkpoint> written = topics;
-            var unused = learnIndexFloor(written.keySet())
-                    .thenCompose(learnt -> round(image.index(), written))
+            var unused = learnIndexFloor(topics.keySet())
+                    .thenApply(learnt -> new Round(Math.max(image.index(), indexFloor), bucket.loop.nowMillis()))
+                    .thenCompose(round -> points.begin(round).thenCompose(point -> round(round, point, prefix -> true)))
                     .whenComplete((incomplete, failure) -> ended(
                             now,
                             failure == null
@@ -171,29 +185,70 @@ final class Checkpointer {
         }
     }
 
+    /** O28: writes a round for only these topics, on any node. The result is that of {@link #round}. */
+    CompletableFuture<String> writeNow(Set<RemotePrefix> prefixes) {
+        return learnIndexFloor(prefixes)
+                .thenCompose(learnt -> round(
+                        new Round(Math.max(port.image().index(), indexFloor), bucket.loop.nowMillis()),
+                        Optional.empty(),
+                        prefixes::contains));
+    }
+
     /** Writes one round. The result says why it is incomplete for some topic, and is empty if it is complete for all. */
-    private CompletableFuture<String> round(long index, SortedMap<RemotePrefix, Checkpoint> described) {
-        Round round = new Round(Math.max(index, indexFloor), bucket.loop.nowMillis());
+    private CompletableFuture<String> round(
+            Round round, Optional<ClusterPoints.Point> point, Predicate<RemotePrefix> isSelected) {
+        MetadataImage image = port.image();
+        String writer = ClusterConfigs.of(image).backupWriter();
         SortedMap<String, Checkpoint.Builder> byName = new TreeMap<>();
-        described
-                .values()
-                .forEach(topic -> byName.put(topic.getTopic(), topic.toBuilder().setTimeMs(round.timeMillis())));
+        SortedMap<RemotePrefix, Checkpoint> selected = describe(image);
+        selected.keySet().removeIf(isSelected.negate());
+        selected.values()
+                .forEach(topic -> byName.put(
+                        topic.getTopic(),
+                        topic.toBuilder().setTimeMs(round.timeMillis()).setWriter(writer)));
         return bucket.onLoop(port.readAllGroups(Set.copyOf(byName.keySet())))
                 .thenAccept(groups -> groups.forEach(group -> add(group, byName)))
                 .thenCompose(read -> addHighWatermarks(byName.values())) // X16: after all offsets
                 .exceptionally(failure -> Bucket.errorOf(failure).getMessage())
-                .thenCompose(incomplete -> bucket.each(List.copyOf(described.entrySet()), Bucket.PARALLEL, topic -> {
-                            Checkpoint.Builder checkpoint = Objects.requireNonNull(
-                                    byName.get(topic.getValue().getTopic()));
-                            // Offsets are read by name, which another topic may have taken meanwhile.
-                            return Purger.owner(port.image(), topic.getKey()).isPresent()
-                                    ? bucket.put(round.key(topic.getKey()), checkpoint.build())
-                                    : Bucket.done();
-                        })
+                .thenCompose(incomplete -> point.map(one -> one.cut(image, byName, incomplete.isEmpty()))
+                        .orElse(Bucket.done())
+                        .thenCompose(cut -> addHighestSchemaId(byName.values()))
+                        .thenCompose(read -> write(round, point, image, byName))
                         .thenApply(written -> incomplete));
     }
 
-    private static void add(GroupOffsets group, SortedMap<String, Checkpoint.Builder> byName) {
+    private CompletableFuture<Void> write(
+            Round round,
+            Optional<ClusterPoints.Point> point,
+            MetadataImage image,
+            SortedMap<String, Checkpoint.Builder> byName) {
+        SortedMap<RemotePrefix, Checkpoint> all = new TreeMap<>();
+        byName.forEach(
+                (name, checkpoint) -> all.put(image.topic(name).orElseThrow().remotePrefix(), checkpoint.build()));
+        // Offsets are read by name, which another topic may have taken meanwhile.
+        all.keySet().removeIf(prefix -> Purger.owner(port.image(), prefix).isEmpty());
+        return CompletableFuture.allOf(
+                point.map(one -> one.finish(all)).orElse(Bucket.done()),
+                bucket.each(
+                        List.copyOf(all.entrySet()),
+                        Bucket.PARALLEL,
+                        topic -> Purger.owner(port.image(), topic.getKey()).isPresent()
+                                ? bucket.put(round.key(topic.getKey()), topic.getValue())
+                                : Bucket.done()));
+    }
+
+    /** R12: a restore assumes a high id if this fails, so the registry cannot hold back the restore point. */
+    private CompletableFuture<Void> addHighestSchemaId(Collection<Checkpoint.Builder> checkpoints) {
+        return port.state()
+                .kind(SchemaIds.KIND)
+                .map(kind -> bucket.onLoop(port.state().export(kind, ByteString.EMPTY))
+                        .thenApply(page -> SchemaIds.highest(page.getEntriesList()))
+                        .thenAccept(id -> checkpoints.forEach(checkpoint -> checkpoint.setHighestSchemaId(id)))
+                        .exceptionally(failure -> null))
+                .orElse(Bucket.done());
+    }
+
+    static void add(GroupOffsets group, SortedMap<String, Checkpoint.Builder> byName) {
         Map<String, CheckpointedGroup.Builder> parts = new TreeMap<>();
         group.offsets().forEach((partition, offset) -> {
             Checkpoint.Builder topic = byName.get(partition.topic());
@@ -207,6 +262,7 @@ final class Checkpointer {
                         .addOffsets(CheckpointedOffset.newBuilder()
                                 .setPartition(partition.partition())
                                 .setOffset(offset.offset())
+                                .setProgress(offset.progress().bytes())
                                 .setMetadata(offset.metadata()));
             }
         });

@@ -36,7 +36,10 @@ public final class Formats {
         MANIFEST('M'),
         PAGE('P'),
         FOOTER('F'),
-        CHECKPOINT('C');
+        CHECKPOINT('C'),
+        CLUSTER_INDEX('I'),
+        CLUSTER_POINT('R'),
+        STATE('T');
 
         private final byte code;
 

@@ -13,6 +13,9 @@ public final class Keys {
     /** The object that identifies the store (O1). */
     public static final String STORE = "store";
 
+    /** Has one directory for each writer (O22). */
+    public static final String CLUSTERS = "clusters/";
+
     private static final Pattern OBJECT = Pattern.compile("(?:.*/)?(\\d{20})-(\\d{1,10})-([0-9a-f]{16})");
     private static final int OFFSET_DIGITS = 20;
 
@@ -35,6 +38,20 @@ public final class Keys {
     /** Checkpoints are listed in the order of their metadata indexes, and then of their times. */
     public static String checkpoint(String topicPrefix, long metadataIndex, long timeMillis) {
         return checkpoints(topicPrefix) + padded(metadataIndex) + "-" + padded(timeMillis);
+    }
+
+    public static String cluster(String writer) {
+        return CLUSTERS + writer + "/";
+    }
+
+    /** The start of the keys of a cluster point. It is not a directory, because some stores keep listing empty ones. */
+    public static String point(String writer, long metadataIndex, long timeMillis) {
+        return cluster(writer) + padded(metadataIndex) + "-" + padded(timeMillis) + "-";
+    }
+
+    /** The directory with the copies that consistent points need of a partition's objects (O24). */
+    public static String kept(RemotePrefix prefix, int partition) {
+        return partition(topic(prefix) + "kept/", partition);
     }
 
     public static String partition(String topicPrefix, int partition) {

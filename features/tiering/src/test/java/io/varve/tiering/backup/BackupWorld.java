@@ -11,15 +11,23 @@ import io.varve.broker.checkpoint.OffsetCopy;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.fixture.TestBatch;
 import io.varve.broker.fixture.TestImage;
+import io.varve.broker.state.BackupKey;
+import io.varve.broker.state.ClusterState;
 import io.varve.loop.Loop;
 import io.varve.metadata.Controller;
 import io.varve.metadata.NewTopicSpec;
+import io.varve.metadata.command.CommandBody;
+import io.varve.metadata.image.ClusterConfigCatalog;
+import io.varve.metadata.image.EntityType;
 import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TieringConfigs;
 import io.varve.proto.Uuids;
+import io.varve.proto.internal.v1.MarkerHold;
+import io.varve.proto.internal.v1.UploadResult;
+import io.varve.proto.internal.v1.UploadTarget;
 import io.varve.proto.tiering.v1.Manifest;
 import io.varve.proto.tiering.v1.ObjectEntry;
 import io.varve.proto.tiering.v1.StoreIdentity;
@@ -44,6 +52,7 @@ import io.varve.tiering.format.Formats;
 import io.varve.tiering.format.Keys;
 import io.varve.tiering.store.MemoryStore;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -86,6 +95,9 @@ final class BackupWorld implements BackupPort, Loop {
     /** The size of the values in the first batch of each uploaded object. */
     int valueBytes = 10;
 
+    ClusterState state = new ClusterState(() -> "cluster", this::nowMillis, BackupKey.NONE);
+    Runnable duringCut = () -> {};
+    long holdReceipt;
     long logStart;
     long chargedBytes;
     boolean areCoordinatorsDown;
@@ -303,6 +315,9 @@ final class BackupWorld implements BackupPort, Loop {
 
     private long offset(OffsetQuery query) {
         TopicImage topic = topic(query.getTopic());
+        if (query.getBeginning() && !topic.isRestoring()) {
+            return manifest(topic.remotePrefix(), query.getPartition()).getLogStartOffset();
+        }
         Long end = ends.get(query.getTopic() + ":" + query.getPartition());
         if (end != null || !topic.isRestoring()) {
             return end == null ? 0 : end;
@@ -340,8 +355,9 @@ final class BackupWorld implements BackupPort, Loop {
         }
         var offsets = new TreeMap<>(readGroup(copy.group(), false).join().offsets());
         copy.changes()
-                .forEach(change ->
-                        offsets.put(change.partition(), new GroupOffsets.Offset(change.offset(), change.metadata())));
+                .forEach(change -> offsets.put(
+                        change.partition(),
+                        new GroupOffsets.Offset(change.offset(), change.metadata(), false, change.progress())));
         groups.put(copy.group(), new GroupOffsets(copy.group(), copy.isQueue(), false, offsets, copy.configs(), ""));
         return CompletableFuture.completedFuture("");
     }
@@ -408,4 +424,51 @@ final class BackupWorld implements BackupPort, Loop {
 
     @Override
     public void close() {}
+
+    @Override
+    public ClusterState state() {
+        return state;
+    }
+
+    @Override
+    public CompletableFuture<List<GroupOffsets>> readConsumerGroups(Set<String> topics) {
+        duringCut.run();
+        return readAllGroups(topics)
+                .thenApply(all -> all.stream().filter(group -> !group.isQueue()).toList());
+    }
+
+    @Override
+    public CompletableFuture<Long> holdMarkers(MarkerHold hold) {
+        return CompletableFuture.completedFuture(holdReceipt);
+    }
+
+    @Override
+    public CompletableFuture<List<UploadResult>> upload(List<UploadTarget> targets, Duration wait) {
+        return CompletableFuture.completedFuture(targets.stream()
+                .map(target -> {
+                    long end = image().topic(Uuids.fromBytes(target.getTopicId()))
+                            .map(topic -> manifest(topic.remotePrefix(), target.getPartition())
+                                    .getEndOffset())
+                            .orElse(-1L);
+                    return UploadResult.newBuilder()
+                            .setEndOffset(end)
+                            .setProblem(end < target.getEndOffset() ? "it lags" : "")
+                            .build();
+                })
+                .toList());
+    }
+
+    void enableBackup() {
+        controller
+                .alterEntityConfigs(new CommandBody.AlterEntityConfigs(
+                        EntityType.CLUSTER,
+                        "",
+                        false,
+                        new TreeMap<>(Map.of(ClusterConfigCatalog.BACKUP, Optional.of("true")))))
+                .join();
+    }
+
+    Bucket bucket() {
+        return new Bucket(this, store, SETTINGS);
+    }
 }

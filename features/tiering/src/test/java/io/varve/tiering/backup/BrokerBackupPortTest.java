@@ -12,6 +12,7 @@ import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.metadata.Controller;
+import io.varve.tiering.check.ClusterUploads;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -38,7 +39,8 @@ class BrokerBackupPortTest {
                     command -> CompletableFuture.completedFuture(data.image.apply(command)),
                     data.image,
                     UUID::randomUUID);
-            var port = new BrokerBackupPort(node.broker, controller, data.plane.writer(), () -> true, () -> 0);
+            var port = new BrokerBackupPort(
+                    node.broker, controller, data.plane.writer(), () -> true, () -> 0, noUploads(node));
             assertThat(port.readAllGroups(Set.of(ORDERS.topic())).join()).isEmpty();
 
             soon().until(() -> port.readGroup("billing", false).join().problem().isEmpty());
@@ -60,6 +62,7 @@ class BrokerBackupPortTest {
             assertThat(port.image().topic("dlq.jobs").orElseThrow().acceptsDeadLetters())
                     .isTrue();
             assertThat(port.readAllGroups(Set.of("other")).join()).isEmpty();
+            assertThat(port.readConsumerGroups(Set.of(ORDERS.topic())).join()).containsExactly(groups.get(0));
         }
     }
 
@@ -68,7 +71,7 @@ class BrokerBackupPortTest {
         try (TestBroker node = new TestBroker()) {
             var controller = new Controller(command -> new CompletableFuture<>(), node.image, UUID::randomUUID);
             var port = new BrokerBackupPort(
-                    node.broker, controller, node.broker.data().writer(), () -> true, () -> 0);
+                    node.broker, controller, node.broker.data().writer(), () -> true, () -> 0, noUploads(node));
             MemoryBudget budget = node.broker.data().budget(MemoryBudget.Kind.READ);
 
             Runnable release = port.charge(1000);
@@ -85,5 +88,9 @@ class BrokerBackupPortTest {
                 isQueue,
                 List.of(new OffsetCopy.Change(ORDERS, TestDataPlane.TOPIC, GroupOffsets.NONE, offset, "")),
                 new TreeMap<>(configs));
+    }
+
+    private static ClusterUploads noUploads(TestBroker node) {
+        return new ClusterUploads(node.broker.data().router(), request -> new CompletableFuture<>());
     }
 }

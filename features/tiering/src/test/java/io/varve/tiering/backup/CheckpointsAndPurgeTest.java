@@ -174,7 +174,9 @@ class CheckpointsAndPurgeTest {
 
         world.pass(1000);
 
-        assertThat(world.store.objects()).containsOnlyKeys(Keys.STORE);
+        assertThat(world.keys(""))
+                .filteredOn(key -> !key.startsWith(Keys.CLUSTERS))
+                .containsExactly(Keys.STORE);
         assertThat(world.image().removedPrefixes()).isEmpty();
     }
 

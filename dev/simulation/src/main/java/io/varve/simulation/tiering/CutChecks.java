@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.simulation.tiering;
+
+import com.google.protobuf.Parser;
+import io.varve.group.GroupSettings;
+import io.varve.metadata.image.ClusterConfigs;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.RemotePrefix;
+import io.varve.metadata.image.TopicImage;
+import io.varve.proto.tiering.v1.Checkpoint;
+import io.varve.proto.tiering.v1.CheckpointedOffset;
+import io.varve.proto.tiering.v1.ClusterIndex;
+import io.varve.proto.tiering.v1.ClusterPoint;
+import io.varve.proto.tiering.v1.ListedPoint;
+import io.varve.proto.tiering.v1.Manifest;
+import io.varve.proto.tiering.v1.ObjectEntry;
+import io.varve.replication.Partition;
+import io.varve.simulation.mirror.Batch;
+import io.varve.simulation.mirror.Batch.Kind;
+import io.varve.storage.LogId;
+import io.varve.tiering.format.Formats;
+import io.varve.tiering.format.Keys;
+import io.varve.tiering.store.StoreException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Checks the consistent points in the bucket against the committed logs (I61). Each transaction writes its number to both topics. */
+public final class CutChecks {
+    public static final String MOVES = "moves-repartition";
+    public static final String LEDGER = "ledger";
+
+    /** Every transaction commits an offset for it. It belongs to the first partition of the offsets topic. */
+    public static final String GROUP = Stream.iterate(0, n -> n + 1)
+            .map(n -> "counter-" + n)
+            .filter(name -> GroupSettings.TOPIC.shardOf(name) == 0)
+            .findFirst()
+            .orElseThrow();
+
+    private final TierChecks checks;
+    private final Map<String, List<String>> neededKeys = new HashMap<>(); // by point
+
+    public CutChecks(TierChecks checks) {
+        this.checks = checks;
+    }
+
+    public int points() {
+        return neededKeys.size();
+    }
+
+    /** Checks the new points, and that the listed ones still have their objects. */
+    public void check(MetadataImage image) {
+        String writer = ClusterConfigs.of(image).backupWriter();
+        String key = Keys.cluster(writer) + "index";
+        if (checks.bucket.find(key) == null) {
+            return;
+        }
+        try {
+            for (ListedPoint listed :
+                    read(Formats.Type.CLUSTER_INDEX, ClusterIndex.parser(), key).getPointsList()) {
+                if (listed.getConsistent()) {
+                    neededKeys
+                            .computeIfAbsent(
+                                    Keys.point(writer, listed.getMetadataIndex(), listed.getTimeMs()),
+                                    point -> checkPoint(image, point))
+                            .stream()
+                            .filter(needed -> !isPurged(needed))
+                            .forEach(this::bytes);
+                }
+            }
+        } catch (StoreException e) {
+            checks.fail("I61", "a consistent point is unusable: " + e.getMessage());
+        }
+    }
+
+    private boolean isPurged(String key) {
+        RemotePrefix prefix = Keys.parseTopic(key);
+        return prefix != null && checks.bucketChecks.isPurging(prefix);
+    }
+
+    private List<String> checkPoint(MetadataImage image, String point) {
+        checks.count("consistent points");
+        List<String> keys = new ArrayList<>(List.of(point + "point"));
+        Map<String, TreeSet<Integer>> transactions = new TreeMap<>();
+        CheckpointedOffset offset =
+                CheckpointedOffset.newBuilder().setMetadata("-1 ").build();
+        for (String id : read(Formats.Type.CLUSTER_POINT, ClusterPoint.parser(), keys.get(0))
+                .getTopicsMap()
+                .values()) {
+            String key = point + "topic-" + id;
+            keys.add(key);
+            Checkpoint cut = read(Formats.Type.CHECKPOINT, Checkpoint.parser(), key);
+            RemotePrefix prefix = RemotePrefix.parse(id).orElseThrow();
+            TierLog log = checks.log(new LogId(prefix.topicId(), 0));
+            if (!cut.getKept() || log.partition().lastUncleanEpoch() > 0 || checks.bucketChecks.isPurging(prefix)) {
+                continue;
+            }
+            History past = log.history.prefix(cut.getHighWatermarks(0));
+            long startOffset = checkKept(log, past, key + "-0", Keys.kept(prefix, 0), keys);
+            if (cut.getTopic().equals(MOVES)) {
+                offset = cut.getGroupsList().stream()
+                        .filter(group -> group.getName().equals(GROUP))
+                        .map(group -> group.getOffsets(0))
+                        .findFirst()
+                        .orElse(offset);
+                if (startOffset > offset.getOffset() && !hasCoordinatorLoss(image)) {
+                    checks.fail(
+                            "I61",
+                            log,
+                            "is kept from offset " + startOffset + ", but its group is at " + offset.getOffset());
+                }
+            }
+            if (List.of(MOVES, LEDGER).contains(cut.getTopic())) {
+                transactions.put(cut.getTopic(), committed(past));
+            }
+        }
+        TreeSet<Integer> moves = transactions.get(MOVES);
+        if (moves != null && transactions.size() == 2 && !hasCoordinatorLoss(image)) {
+            checks.count("cuts compared");
+            if (!moves.equals(transactions.get(LEDGER))
+                    || !offset.getMetadata().equals((moves.isEmpty() ? -1 : moves.last()) + " ")) {
+                checks.fail(
+                        "I61",
+                        point + " has the transactions " + transactions + " and the offset of " + offset.getMetadata());
+            }
+        }
+        return keys;
+    }
+
+    private static boolean hasCoordinatorLoss(MetadataImage image) {
+        return image.topics().all().stream()
+                .filter(TopicImage::internal)
+                .flatMap(topic -> topic.partitions().stream())
+                .anyMatch(partition -> partition.lastUncleanEpoch() > 0);
+    }
+
+    private static TreeSet<Integer> committed(History past) {
+        return past.between(0, Long.MAX_VALUE).stream()
+                .filter(batch -> past.outcome(batch.baseOffset()) == Kind.COMMIT)
+                .flatMap(batch -> batch.items().stream())
+                .map(item -> Integer.parseInt(item.value()))
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Compares the keys in the kept objects with those at the cut, and returns their log start. */
+    private long checkKept(TierLog log, History past, String key, String directory, List<String> keys) {
+        Manifest manifest = Formats.manifest(key, bytes(key));
+        keys.add(key);
+        List<Batch> batches = new ArrayList<>();
+        for (ObjectEntry entry : manifest.getEntriesList()) {
+            String object = Keys.object(directory, entry);
+            keys.add(object);
+            batches.addAll(History.decode(ByteBuffer.wrap(bytes(object), 0, (int) entry.getSizeBytes())));
+        }
+        long start = manifest.getLogStartOffset();
+        Map<String, String> kept = past.state(batches, start, past.endOffset());
+        Map<String, String> expected = past.state(start, past.endOffset());
+        if (!kept.equals(expected)) {
+            checks.fail("I61", log, "has the keys " + kept + " in " + key + " instead of " + expected);
+        }
+        return start;
+    }
+
+    private <T> T read(Formats.Type type, Parser<T> parser, String key) {
+        return Formats.decode(type, parser, key, ByteBuffer.wrap(bytes(key)));
+    }
+
+    private byte[] bytes(String key) {
+        Bucket.Content content = checks.bucket.find(key);
+        if (content == null) {
+            throw StoreException.notFound(key);
+        }
+        return content.bytes();
+    }
+
+    /** Trims as Kafka Streams does after a commit. */
+    public void trim(TierWriter writer, Partition leader, long offset) {
+        writer.trim(checks.log(leader.id()), leader, offset);
+    }
+
+    /** Whether a partition may be offline for good, so that no round is complete. */
+    public boolean hasLostPartition() {
+        return checks.liveLogs().stream().anyMatch(checks::hasOnlyDamagedCopy);
+    }
+}
