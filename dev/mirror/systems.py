@@ -19,6 +19,7 @@ from typing import TypeVar
 from cluster import HOME, HOST, NODE_PORTS, VARVE, Cluster, VarveCluster, free_ports
 
 RELEASES = ("4.3.1", "3.9.1", "2.8.2")
+LOCAL_TIERED_STORAGE = "org.apache.kafka.server.log.remote.storage.LocalTieredStorage"
 C1_ONLY = "-XX:TieredStopAtLevel=1"
 # For a campaign, in which JVMs start often and no time is measured.
 THRIFTY = ("-Xmx320m", "-XX:+UseSerialGC", C1_ONLY, "-XX:-UsePerfData", "-XX:+UnlockDiagnosticVMOptions")
@@ -52,6 +53,15 @@ def kafka_class_path(release: str) -> str:
     return f"{directory}/slf4j-simple-1.7.36.jar:{directory}/*"
 
 
+def download_local_tiered_storage() -> None:
+    """Adds the test jar of kafka-storage to Kafka's class path."""
+    directory = Path(kafka_class_path(RELEASES[0]).rsplit(":", 1)[1]).parent
+    if not (directory / f"kafka-storage-{RELEASES[0]}-test.jar").exists():
+        artifact = f"-Dartifact=org.apache.kafka:kafka-storage:{RELEASES[0]}:jar:test"
+        maven = [HOME / "mvnw", "-q", "-B", "-f", directory / "pom.xml", "dependency:copy"]
+        subprocess.run([*maven, artifact, f"-DoutputDirectory={directory}"], check=True)
+
+
 @functools.cache
 def clients_command(*java_options: str, program: str = "MirrorClients") -> list[str]:
     command = [HOME / "dev/tool", "--print-command", *java_options, program]
@@ -68,9 +78,12 @@ class Run(contextlib.ExitStack):
         self.directory, self.next_port, self.java_options = directory, first_port, java_options
         self.clusters: list[Cluster] = []
         self.began = time.monotonic()
-        log = self.enter_context((directory / "clients.log").open("w"))
+        self.start_clients()
+
+    def start_clients(self) -> None:
+        log = self.enter_context((self.directory / "clients.log").open("a"))
         streams = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": log}
-        command = clients_command(*java_options, program=self.program)
+        command = clients_command(*self.java_options, program=self.program)
         self.clients = self.enter_context(subprocess.Popen(command, text=True, **streams))
         self.callback(self.clients.kill)
 
@@ -197,6 +210,23 @@ class Kafka(Cluster):
         for node in self.nodes:
             self.await_port(node, int(self.address(node).split(":")[1]), TIMEOUT_SECONDS)
         self.run.wait("Kafka's brokers", lambda: self.run.ask("brokers", self.bootstrap) == len(self.nodes))
+
+    def tiered_storage(self) -> dict[str, object]:
+        """Returns the settings for a remote store in a directory."""
+        download_local_tiered_storage()
+        return {
+            "remote.log.storage.system.enable": "true",
+            "remote.log.storage.manager.class.name": LOCAL_TIERED_STORAGE,
+            "rsm.config.dir": self.run.directory / "kafka-store",
+            "remote.log.metadata.manager.listener.name": "PLAINTEXT",
+            "rlmm.config.remote.log.metadata.topic.replication.factor": 1,
+            "rlmm.config.remote.log.metadata.topic.min.isr": 1,
+            "rlmm.config.remote.log.metadata.topic.num.partitions": 2,
+            "remote.log.manager.task.interval.ms": 1000,
+            "log.retention.check.interval.ms": 1000,
+            "log.initial.task.delay.ms": 1000,
+            "min.insync.replicas": 1,
+        }
 
     def secure_listener(self) -> dict[str, object]:
         """Gives a single broker a listener with TLS and SCRAM at `address(1, 2)`, and ACLs; returns their settings."""

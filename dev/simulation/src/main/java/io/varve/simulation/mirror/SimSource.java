@@ -253,7 +253,7 @@ public final class SimSource implements Source {
                 partitions,
                 SourcePartition::leader,
                 partition -> led(partition).flatMap(log -> {
-                    if (kind == OffsetKind.LOG_START) {
+                    if (kind == OffsetKind.LOG_START || kind == OffsetKind.LOCAL_START) {
                         return Answer.of(log.startOffset());
                     }
                     return log.isCatchingUp()

@@ -75,7 +75,7 @@ record SimTaskPort(String link, Services node) implements TaskPort {
         return Futures.all(partitions.stream()
                 .map(one -> OffsetQuery.newBuilder().setTopic(one.topic()).setPartition(one.partition()))
                 .map(query -> switch (kind) {
-                    case LOG_START -> query.setBeginning(true);
+                    case LOG_START, LOCAL_START -> query.setBeginning(true);
                     case HIGH_WATERMARK -> query.setEnd(true);
                     case LAST_STABLE -> query.setEnd(true).setIsolation(Isolation.ISOLATION_READ_COMMITTED);
                 })

@@ -152,8 +152,15 @@ final class TopicSurvey {
         source.await(configs).forEach((name, found) -> {
             if (found.isOk()) {
                 checkConfigs(name, found.value(), maxBatchBytes);
-            } else {
+            } else if (found.failedAs(Reason.UNKNOWN_TOPIC) || found.failedAs(Reason.NOT_AUTHORIZED)) {
                 report(subject(name), found.failure());
+            } else { // X13, X20: without its cleanup policy and retention, a copy cannot be kept correct.
+                problems.add(
+                        found.failure().reason().name(),
+                        subject(name),
+                        "topic " + name + " cannot be copied without its configs: "
+                                + found.failure().message(),
+                        "try again; if the source has no DescribeConfigs, copy the topic with MirrorMaker 2");
             }
         });
         List<String> withoutId = topics.stream()

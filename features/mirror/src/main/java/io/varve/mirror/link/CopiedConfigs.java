@@ -27,6 +27,12 @@ public record CopiedConfigs(SortedMap<String, String> values, SortedMap<String, 
     /** Kafka before 3.6 has only this config for both directions, and Kafka 4 has dropped it. */
     private static final String TIMESTAMP_DIFFERENCE = "message.timestamp.difference.max.ms";
 
+    /** Redpanda reports -1 for these times if they are unlimited. */
+    private static final List<String> UNLIMITED = List.of(
+            TopicConfigCatalog.DELETE_RETENTION_MS,
+            TopicConfigCatalog.MAX_COMPACTION_LAG_MS,
+            TopicConfigCatalog.SEGMENT_MS);
+
     private static final List<String> RETENTION = List.of(
             TopicConfigCatalog.CLEANUP_POLICY,
             TopicConfigCatalog.RETENTION_MS,
@@ -44,6 +50,7 @@ public record CopiedConfigs(SortedMap<String, String> values, SortedMap<String, 
             all.putIfAbsent(TopicConfigCatalog.MESSAGE_TIMESTAMP_BEFORE_MAX_MS, difference);
             all.putIfAbsent(TopicConfigCatalog.MESSAGE_TIMESTAMP_AFTER_MAX_MS, difference);
         }
+        UNLIMITED.forEach(name -> all.replace(name, "-1", Long.toString(Long.MAX_VALUE)));
         all.keySet().removeIf(name -> !MirrorConfigs.isCopied(name) || overrides.containsKey(name));
         var copied = new CopiedConfigs(new TreeMap<>(), new TreeMap<>());
         all.forEach((name, text) -> {

@@ -48,6 +48,9 @@ final class PartitionRequests {
     private static final Api<ListOffsetsResponseData> LIST_OFFSETS =
             new Api<>(ListOffsetsResponseData::new, ListOffsetsResponseData::throttleTimeMs, 4, 6);
 
+    private static final Api<ListOffsetsResponseData> LIST_LOCAL_STARTS =
+            new Api<>(ListOffsetsResponseData::new, ListOffsetsResponseData::throttleTimeMs, 8, 8);
+
     private static final Api<DescribeProducersResponseData> DESCRIBE_PRODUCERS =
             new Api<>(DescribeProducersResponseData::new, DescribeProducersResponseData::throttleTimeMs, 0, 0);
 
@@ -176,9 +179,11 @@ final class PartitionRequests {
 
     static Request<?, Map<SourcePartition, Answer<Long>>> listOffsets(
             List<SourcePartition> partitions, OffsetKind kind) {
-        long timestamp = kind == OffsetKind.LOG_START
-                ? ListOffsetsRequest.EARLIEST_TIMESTAMP
-                : ListOffsetsRequest.LATEST_TIMESTAMP;
+        long timestamp = switch (kind) {
+            case LOG_START -> ListOffsetsRequest.EARLIEST_TIMESTAMP;
+            case LOCAL_START -> ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP;
+            case HIGH_WATERMARK, LAST_STABLE -> ListOffsetsRequest.LATEST_TIMESTAMP;
+        };
         var body = new ListOffsetsRequestData()
                 .setReplicaId(CONSUMER_REPLICA_ID)
                 .setIsolationLevel(isolation(kind == OffsetKind.LAST_STABLE));
@@ -192,7 +197,7 @@ final class PartitionRequests {
                                                 .setCurrentLeaderEpoch(partition.leaderEpoch())
                                                 .setTimestamp(timestamp))
                                         .toList())));
-        return Request.of(LIST_OFFSETS, body, response -> {
+        return Request.of(kind == OffsetKind.LOCAL_START ? LIST_LOCAL_STARTS : LIST_OFFSETS, body, response -> {
             Map<Key, Function<String, Answer<Long>>> found = new HashMap<>();
             for (var topic : response.topics()) {
                 for (var data : topic.partitions()) {

@@ -184,7 +184,8 @@ final class LeaderComparison {
                     "NOT_SERVED",
                     range,
                     "ends at offset " + end + ", but the source serves nothing from offset " + comparison.offset(),
-                    "try again; this is expected only after varve mirror resume --accept-loss");
+                    "try again; this is expected only if the source's remote store is slow, or after varve mirror"
+                            + " resume --accept-loss");
             return null;
         }
         return comparison.isFinished()

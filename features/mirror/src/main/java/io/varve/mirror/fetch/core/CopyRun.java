@@ -58,6 +58,7 @@ final class CopyRun {
     // The source has reported this high watermark since that time, and has served nothing below it.
     private long withheldEndOffset = NONE;
     private long withheldSinceMillis;
+    private long localOffset = NONE; // The source has withheld it, although it is not in a remote store.
 
     CopyRun(PartitionCopy partition, LeaderState log, @Nullable LastBatch lastBatch) {
         this.partition = partition;
@@ -316,7 +317,29 @@ final class CopyRun {
         } else if (now - withheldSinceMillis > core.settings.maxWaitMillis()) { // Kafka answers such a fetch at once.
             fetchAtMillis = now + core.settings.tickMillis();
         }
-        return now - withheldSinceMillis >= core.settings.silenceMillis();
+        if (now - withheldSinceMillis < core.settings.silenceMillis()) {
+            return false;
+        }
+        if (localOffset != fetchOffset) {
+            isListingOffsets = true;
+            core.lookups.localStart(attempt, this::onLocalStart);
+        }
+        return localOffset == fetchOffset;
+    }
+
+    /** X9: a tiered source answers a slow or throttled remote read with no records and no error. */
+    private void onLocalStart(long localStart) {
+        isListingOffsets = false;
+        if (localStart <= fetchOffset) {
+            localOffset = fetchOffset;
+        } else {
+            withheldEndOffset = NONE;
+            progress.blocker = "the source has not read offset " + fetchOffset
+                    + " from its remote store in time; check that store, its read quota"
+                    + " and the source's remote.fetch.max.wait.ms";
+            partition.yieldTurn();
+        }
+        partition.fetchAgain();
     }
 
     /** X9, X14: only an operator may decide that the records do not exist. */
@@ -327,7 +350,8 @@ final class CopyRun {
             partition.pause(
                     PauseReason.MISSING_TAIL,
                     "ends at offset " + withheldEndOffset + " on the source, which serves nothing from offset "
-                            + fetchOffset + "; resume the topic with --accept-loss to skip those offsets");
+                            + fetchOffset + "; if a consumer cannot read them there either, resume the topic with"
+                            + " --accept-loss to skip those offsets");
         }
     }
 

@@ -139,7 +139,7 @@ final class Lane {
         }
     }
 
-    private void moveToEnd(PartitionCopy member) {
+    void moveToEnd(PartitionCopy member) {
         members.remove(member);
         members.add(member);
     }

@@ -235,6 +235,11 @@ final class PartitionCopy {
         isFetchedSingly = false;
     }
 
+    /** Kafka before 4.2 reads only the first remote partition of a fetch. */
+    void yieldTurn() {
+        Objects.requireNonNull(lane).moveToEnd(this);
+    }
+
     void fetchAgain() {
         if (lane != null) {
             lane.fetch();

@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.function.LongConsumer;
 
 /** Asks the source for the leaders and bounds of partitions, with one request for all that wait at a tick. <i>Confined to the link's thread.</i> */
 final class SourceLookups {
@@ -39,6 +40,22 @@ final class SourceLookups {
 
     void listOffsets(Attempt attempt) {
         needBounds.add(attempt);
+    }
+
+    /** A source that cannot report its local start is taken to have no remote store. */
+    void localStart(Attempt attempt, LongConsumer next) {
+        SourcePartition asked = attempt.partition().source();
+        core.port.listOffsets(
+                List.of(asked),
+                OffsetKind.LOCAL_START,
+                starts -> attempt.run(partition -> {
+                    Answer<Long> start = Objects.requireNonNull(starts.get(asked));
+                    if (start.isOk() || start.failedAs(Reason.UNSUPPORTED)) {
+                        next.accept(start.orElse(0L));
+                    } else {
+                        partition.restart(start.failure());
+                    }
+                }));
     }
 
     void tick(long nowMillis) {

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class FetchCoreTest {
     private static final Map<String, String> COMPACTED =
@@ -394,6 +395,25 @@ class FetchCoreTest {
 
         assertThat(orders.mirror.start).isEqualTo(2);
         assertThat(orders.pause()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldWaitForRecordsThatATieredSourceIsSlowToRead(boolean acceptLoss) {
+        copy("a");
+        orders.change(mode -> mode.resumed(acceptLoss));
+        orders.source.write("b").write("c");
+        world.slowBelow = 2;
+        world.run(4 * FetchWorld.SILENCE_MILLIS);
+        assertThat(orders.pause()).isEmpty();
+        assertThat(orders.mirror.end).isEqualTo(1);
+        assertThat(orders.progress().getBlocker()).contains("remote.fetch.max.wait.ms");
+
+        world.slowBelow = 0;
+        world.settle();
+
+        assertThat(orders.mirror.batches).isEqualTo(orders.source.batches);
+        assertThat(orders.progress().getBlocker()).isEmpty();
     }
 
     @Test

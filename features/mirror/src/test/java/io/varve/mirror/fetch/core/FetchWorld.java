@@ -86,6 +86,9 @@ final class FetchWorld implements FetchPort {
     final FetchCore core = new FetchCore(
             "old", 1, new FetchSettings(FETCH_BYTES, FETCH_BYTES, 4_000, 500, 100, 1_000, SILENCE_MILLIS), this);
 
+    /** The source has the offsets below this one only in a remote store that does not answer in time. */
+    long slowBelow;
+
     boolean isSourceUp = true;
     boolean hasRoom = true;
     boolean commits = true;
@@ -214,7 +217,9 @@ final class FetchWorld implements FetchPort {
                 partitions.add(Answer.failed(Reason.OFFSET_OUT_OF_RANGE, "out of range"));
                 continue;
             }
-            ByteBuffer records = log.read(position.offset(), fetch.maxBytes() - bytes);
+            ByteBuffer records = position.offset() < slowBelow
+                    ? ByteBuffer.allocate(0)
+                    : log.read(position.offset(), fetch.maxBytes() - bytes);
             bytes += records.remaining();
             partitions.add(
                     Answer.of(new Fetched.Partition(log.end, log.lastStableOffset(), log.start, records, List.of())));
@@ -235,7 +240,14 @@ final class FetchWorld implements FetchPort {
         beforeListOffsets.run();
         for (SourcePartition partition : partitions) {
             TestLog log = topics.get(partition.topic()).source;
-            offsets.put(partition, Answer.of(kind == Source.OffsetKind.LOG_START ? log.start : log.end));
+            offsets.put(
+                    partition,
+                    Answer.of(
+                            switch (kind) {
+                                case LOG_START -> log.start;
+                                case LOCAL_START -> Math.max(log.start, slowBelow);
+                                default -> log.end;
+                            }));
         }
         events.add(() -> done.accept(offsets));
     }
