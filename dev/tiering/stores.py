@@ -84,38 +84,30 @@ class TieredVarve(Varve):
             shutil.rmtree(self.directory / f"node-{node}")
 
 
-class SeaweedFS(Cluster):
-    """One process with all parts of SeaweedFS, and one empty bucket."""
+def installed(tool: str, program: str) -> str:
+    found = shutil.which(program, path=f"{os.environ['PATH']}:{Path.home()}/.cache/varve/{tool}/bin")
+    require(found, f"{program} is not installed; dev/checks/tools.sh shows how to get it from conda-forge")
+    return found
 
-    def __init__(self, run: Run) -> None:
-        path = f"{os.environ['PATH']}:{Path.home()}/.cache/varve/seaweedfs/bin"
-        weed = shutil.which("weed", path=path)
-        require(weed, "SeaweedFS is not installed; dev/checks/tools.sh shows how to get it from conda-forge")
-        home, first = run.directory / "seaweedfs", run.ports(1)
-        home.mkdir()
-        credentials = [{"accessKey": ACCESS_KEY, "secretKey": SECRET_KEY}]
-        # Without the action Admin, a write cannot create a bucket.
-        identities = [{"name": "varve", "credentials": credentials, "actions": ["Read", "Write", "List"]}]
-        identities += [{"name": "admin", "credentials": [{"accessKey": "admin", "secretKey": SECRET_KEY}]}]
-        identities[1]["actions"] = ["Admin"]
-        (home / "s3.json").write_text(json.dumps({"identities": identities}))
-        command = [weed, "server", f"-ip={HOST}", f"-ip.bind={HOST}", f"-dir={home}", "-master.telemetry=false"]
-        command += ["-master.volumeSizeLimitMB=256", "-volume.max=100", "-master.electionTimeout=1s"]
-        command += ["-s3", f"-s3.config={home}/s3.json", "-s3.port.iceberg=0"]
-        for index, part in enumerate(("s3", "master", "volume", "filer")):
-            command += [f"-{part}.port={first + 2 * index}", f"-{part}.port.grpc={first + 2 * index + 1}"]
+
+class S3Server(Cluster):
+    """A server with one empty bucket."""
+
+    administrator = ACCESS_KEY
+
+    def __init__(self, run: Run, command: list[str], home: Path, port: int) -> None:
         super().__init__([(command, home, home / "server.log")], own_sessions=False)
-        self.run, self.port, self.settings = run, first, s3_settings(first)
+        self.run, self.port, self.settings = run, port, s3_settings(port)
         run.own(self)
         self.start()
 
     def await_ready(self) -> None:
         def is_writable() -> bool:
-            if self.call("HEAD", "", user="admin", accepted=(200, 404))[0] == 404:
-                self.call("PUT", "", user="admin")
+            if self.call("HEAD", "", user=self.administrator, accepted=(200, 404))[0] == 404:
+                self.call("PUT", "", user=self.administrator)
             return bool(self.call("PUT", "ready", bytes(4096)))
 
-        self.run.wait("SeaweedFS", is_writable)
+        self.run.wait(type(self).__name__, is_writable)
 
     def call(
         self,
@@ -146,12 +138,46 @@ class SeaweedFS(Cluster):
         finally:
             connection.close()
         if status not in accepted:
-            raise Refused(f"SeaweedFS answered {method} {path} with {status}: {answer[:300]}")
+            raise Refused(f"{type(self).__name__} answered {method} {path} with {status}: {answer[:300]}")
         return status, answer
 
     def keys(self) -> list[str]:
         """Returns the first 1,000 keys."""
         return re.findall(r"<Key>(.*?)</Key>", self.call("GET", "", query="list-type=2")[1].decode())
+
+
+class SeaweedFS(S3Server):
+    """One process with all parts of SeaweedFS."""
+
+    administrator = "admin"
+
+    def __init__(self, run: Run) -> None:
+        weed = installed("seaweedfs", "weed")
+        home, first = run.directory / "seaweedfs", run.ports(1)
+        home.mkdir()
+        credentials = [{"accessKey": ACCESS_KEY, "secretKey": SECRET_KEY}]
+        # Without the action Admin, a write cannot create a bucket.
+        identities = [{"name": "varve", "credentials": credentials, "actions": ["Read", "Write", "List"]}]
+        identities += [{"name": "admin", "credentials": [{"accessKey": "admin", "secretKey": SECRET_KEY}]}]
+        identities[1]["actions"] = ["Admin"]
+        (home / "s3.json").write_text(json.dumps({"identities": identities}))
+        command = [weed, "server", f"-ip={HOST}", f"-ip.bind={HOST}", f"-dir={home}", "-master.telemetry=false"]
+        command += ["-master.volumeSizeLimitMB=256", "-volume.max=100", "-master.electionTimeout=1s"]
+        command += ["-s3", f"-s3.config={home}/s3.json", "-s3.port.iceberg=0"]
+        for index, part in enumerate(("s3", "master", "volume", "filer")):
+            command += [f"-{part}.port={first + 2 * index}", f"-{part}.port.grpc={first + 2 * index + 1}"]
+        super().__init__(run, command, home, first)
+
+
+class MinIO(S3Server):
+    """One process with one drive, which neither serves its console nor checks for updates."""
+
+    def __init__(self, run: Run) -> None:
+        home, port = run.directory / "minio", run.ports(1)
+        home.mkdir()
+        command = ["env", "MINIO_UPDATE=off", "MINIO_BROWSER=off", f"HOME={home}", f"MINIO_ROOT_USER={ACCESS_KEY}"]
+        command += [f"MINIO_ROOT_PASSWORD={SECRET_KEY}", installed("minio", "minio"), "server", "--quiet"]
+        super().__init__(run, [*command, "--address", f"{HOST}:{port}", "data"], home, port)
 
 
 class MockS3(http.server.ThreadingHTTPServer):
