@@ -34,6 +34,11 @@ public interface StateKind {
         return false;
     }
 
+    /** Whether a forged entry could widen what ACLs allow, as a route to another topic would. Such a kind is sealed wherever there is a key (C2). */
+    default boolean needsAuthentication() {
+        return false;
+    }
+
     /**
      * Whether it is too large for the metadata and changes with traffic. Such a kind stores {@code copied_by} with each entry. Every other kind has
      * exactly one page.

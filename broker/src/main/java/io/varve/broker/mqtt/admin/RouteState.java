@@ -34,6 +34,11 @@ record RouteState(AdminContext context) implements StateKind {
     }
 
     @Override
+    public boolean needsAuthentication() {
+        return true;
+    }
+
+    @Override
     public Stage stage() {
         return Stage.AFTER_RECORDS;
     }

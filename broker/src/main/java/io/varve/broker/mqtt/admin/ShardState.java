@@ -48,6 +48,11 @@ record ShardState(String name, List<String> prefixes, AdminContext context, Mqtt
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     @Override
+    public boolean needsAuthentication() {
+        return true;
+    }
+
+    @Override
     public Stage stage() {
         return Stage.AFTER_RECORDS;
     }
