@@ -182,7 +182,7 @@ def wipe_and_restore(run: Run, _: argparse.Namespace) -> None:
 
     varve.launch(store.settings)
     varve.await_ready()
-    output = Procedure(RUNBOOK, "Restore a cluster from the store", varve, {}).run(2, 4, 5, 6)
+    output = Procedure(RUNBOOK, "Restore only the topics", varve, {}).run(2, 4, 5, 6)
     require("varve schema adopt" in output, "the restore does not say that the registry must be adopted")
     varve.require_unchosen()
     varve.shell(f"varve schema adopt {TOPIC} -y")

@@ -132,7 +132,7 @@ def wipe_and_restore(run: Run, options: argparse.Namespace) -> None:
     run.say(f"wiped all nodes after {run.ask('write-abandon', varve.bootstrap)} acknowledged records")
     varve.launch(store.settings)
     varve.await_ready()
-    cluster = Procedure(RUNBOOK, "Restore a cluster from the store", varve, {})
+    cluster = Procedure(RUNBOOK, "Restore only the topics", varve, {})
     cluster.run(2)
     old_id = re.search(r"[\w-]{22}\.0", cluster.run(4))[0]
     point_ms = restore_point_ms(varve, "--all")

@@ -6,17 +6,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.varve.client.AdminBackups;
 import io.varve.client.VarveClient;
 import io.varve.proto.ErrorReasons;
+import io.varve.proto.v1.AlterTopicConfigsRequest;
+import io.varve.proto.v1.AlterTopicConfigsResponse;
+import io.varve.proto.v1.ConfigServiceGrpc;
 import io.varve.proto.v1.DescribeRestoresResponse;
+import io.varve.proto.v1.DescribeTopicConfigsResponse;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.ListRemotePrefixesResponse;
+import io.varve.proto.v1.ListTopicsResponse;
 import io.varve.proto.v1.PurgeRemotePrefixRequest;
 import io.varve.proto.v1.PurgeRemotePrefixResponse;
 import io.varve.proto.v1.RemotePrefixState;
+import io.varve.proto.v1.RestoreClusterStateRequest;
+import io.varve.proto.v1.RestoreClusterStateResponse;
+import io.varve.proto.v1.RestoreSource;
 import io.varve.proto.v1.RestoreState;
 import io.varve.proto.v1.RestoreTopicsRequest;
 import io.varve.proto.v1.RestoreTopicsResponse;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
@@ -31,7 +40,7 @@ class RemoteCommandsTest {
     private final ScriptedNode node;
 
     RemoteCommandsTest() throws IOException {
-        node = new ScriptedNode();
+        node = new ScriptedNode(ConfigServiceGrpc.getServiceDescriptor());
     }
 
     @AfterEach
@@ -73,6 +82,59 @@ class RemoteCommandsTest {
                         .build());
         assertThat(varve("remote", "restore").exitCode()).isEqualTo(ExitStatus.USAGE.code());
         assertThat(varve("remote", "restore", "orders", "--as", " ").exitCode()).isEqualTo(ExitStatus.USAGE.code());
+    }
+
+    @Test
+    void shouldImportEachPageAfterTheTopicsAndFailIfAnOperatorMustAct() {
+        var plan = plan().setWriter("abc");
+        plan.getTopicsBuilder(0).setOmittedRecords(7);
+        plan.addPendingStateBuilder().setKind("mqtt-sessions").setPages(2);
+        var imported = RestoreClusterStateResponse.newBuilder();
+        var damaged = imported.clone();
+        damaged.addNotesBuilder().setMessage("a page is missing").setNeedsAction(true);
+        node.respond(plan, progress(RestoreState.RESTORE_STATE_DONE), damaged, imported, imported);
+
+        CommandRun run = varve("remote", "restore", "--cluster", "--consistent", "--execute");
+
+        assertThat(run.out()).contains("of writer abc", "orders omits 7 records", "action needed: a page is missing");
+        assertThat(run.exitCode()).isEqualTo(ExitStatus.PARTIAL.code());
+        var page = RestoreClusterStateRequest.newBuilder().setKind("mqtt-sessions");
+        assertThat(node.requests)
+                .endsWith(page.build(), page.setPage(1).build(), page.clear().build());
+        assertThat(varve("remote", "restore", "--cluster", "orders").exitCode()).isEqualTo(ExitStatus.USAGE.code());
+    }
+
+    @Test
+    void shouldSendNeitherTopicsNorAllWithAnOptionThatAnOlderNodeWouldIgnore() {
+        node.respond(plan());
+
+        varve("remote", "restore", "--all", "--from", "abc");
+
+        assertThat(node.requests)
+                .containsExactly(RestoreTopicsRequest.newBuilder()
+                        .setSource(RestoreSource.newBuilder().setWriter("abc"))
+                        .build());
+    }
+
+    @Test
+    void shouldAskBeforeItReleasesTheHeldTopics() {
+        var topics = ListTopicsResponse.newBuilder();
+        var configs = DescribeTopicConfigsResponse.newBuilder();
+        for (String name : List.of("held", "free")) {
+            topics.addTopicsBuilder().setName(name);
+            configs.addTopicsBuilder()
+                    .setTopic(name)
+                    .addConfigsBuilder()
+                    .setName("remote.retention.hold")
+                    .setValue(Boolean.toString(name.equals("held")));
+        }
+        node.respond(topics, configs, topics, configs, AlterTopicConfigsResponse.newBuilder());
+
+        assertThat(varve("remote", "release").err()).contains("beyond the retention of 1 topic", "add -y");
+        assertThat(varve("remote", "release", "-y").exitCode()).isZero();
+        var change = AlterTopicConfigsRequest.newBuilder();
+        change.addChangesBuilder().setTopic("held").addUnset("remote.retention.hold");
+        assertThat(node.requests).containsOnlyOnce(change.build());
     }
 
     @Test

@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
             "List, restore and purge the backups in the remote store.",
             "The store keeps the records, configs and committed offsets of each tiered topic under a prefix. These commands need a super user."
         },
-        subcommands = {RemoteList.class, RemoteRestore.class, RemotePurge.class},
+        subcommands = {RemoteList.class, RemoteRestore.class, RemoteRelease.class, RemotePurge.class},
         footer = {
             "  varve remote list",
             "  # Restore a deleted topic: first the plan, then the restore.",

@@ -18,7 +18,7 @@ import picocli.CommandLine.Command;
         name = "list",
         aliases = "ls",
         description = {
-            "List the prefixes in the remote store, with their restore points.",
+            "List the prefixes in the remote store, with their restore points and the clusters that wrote them.",
             "A prefix is live, restoring, deleted (until it is purged) or unowned. An unowned prefix belongs to another cluster, or to a lost"
                     + " one. Every record that was acknowledged before the restore point can be restored."
         },
@@ -31,7 +31,7 @@ final class RemoteList extends ReportCommand {
                         "the list of the remote store",
                         getListRemotePrefixesMethod(),
                         ListRemotePrefixesRequest.getDefaultInstance());
-        Table table = new Table("ID", "TOPIC", "STATE", "PARTITIONS", "SIZE", "RESTORE POINT");
+        Table table = new Table("ID", "TOPIC", "STATE", "PARTITIONS", "SIZE", "RESTORE POINT", "WRITER");
         for (RemotePrefixDescription one : found.getPrefixesList()) {
             boolean isKnown = one.getPartitions() > 0 && !one.hasError();
             table.row(
@@ -40,7 +40,8 @@ final class RemoteList extends ReportCommand {
                     state(one),
                     isKnown ? one.getPartitions() : "-",
                     isKnown ? Units.humanBytes(one.getSizeBytes()) : "-",
-                    one.hasError() ? "unreadable" : RemoteCommand.when(one.getRestorePointMs()));
+                    one.hasError() ? "unreadable" : RemoteCommand.when(one.getRestorePointMs()),
+                    Table.orDash(one.getWriter()));
         }
         return finish(
                 ItemFailures.ofPartialList(found.getPrefixesList().stream()
@@ -48,7 +49,19 @@ final class RemoteList extends ReportCommand {
                         .map(RemotePrefixDescription::getError)
                         .toList()),
                 found,
-                found.getPrefixesCount() == 0 ? "the remote store has no topics\n" : table.render());
+                (found.getPrefixesCount() == 0 ? "the remote store has no topics\n" : table.render()) + writers(found));
+    }
+
+    private static String writers(ListRemotePrefixesResponse found) {
+        Table table = new Table("WRITER", "CLUSTER ID", "RESTORED FROM", "CLUSTER RESTORE POINT", "CONSISTENT POINT");
+        found.getWritersList()
+                .forEach(one -> table.row(
+                        one.getId() + (one.getLocal() ? " (this cluster)" : ""),
+                        Table.orDash(one.getClusterId()),
+                        Table.orDash(one.getRestoredFrom()),
+                        RemoteCommand.when(one.getRestorePointMs()),
+                        RemoteCommand.when(one.getConsistentPointMs())));
+        return found.getWritersCount() == 0 ? "" : "\n" + table.render();
     }
 
     private static String state(RemotePrefixDescription prefix) {

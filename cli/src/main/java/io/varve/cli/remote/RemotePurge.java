@@ -37,7 +37,11 @@ import picocli.CommandLine.Parameters;
             "  varve remote purge --forget"
         })
 final class RemotePurge extends ReportCommand {
-    @Parameters(paramLabel = "ID", arity = "0..1", description = "The prefix, as varve remote list shows it.")
+    @Parameters(
+            paramLabel = "ID",
+            arity = "0..1",
+            description =
+                    "The prefix, as varve remote list shows it, or clusters/WRITER for the state of a lost cluster.")
     private @Nullable String id;
 
     @Option(
@@ -79,8 +83,12 @@ final class RemotePurge extends ReportCommand {
     private int purge(PurgeRemotePrefixRequest request) throws IOException {
         AdminCalls calls = connect();
         var lookup = ListRemotePrefixesRequest.newBuilder().setId(request.getId());
-        RemotePrefixDescription prefix = calls.longCall("the prefix", getListRemotePrefixesMethod(), lookup.build())
-                .getPrefixes(0);
+        RemotePrefixDescription prefix = request.getId().strip().matches("\\w+/\\w+/?")
+                ? RemotePrefixDescription.newBuilder()
+                        .setId(request.getId().strip())
+                        .build()
+                : calls.longCall("the prefix", getListRemotePrefixesMethod(), lookup.build())
+                        .getPrefixes(0);
         boolean isInUse = prefix.getState() == RemotePrefixState.REMOTE_PREFIX_STATE_LIVE
                 || prefix.getState() == RemotePrefixState.REMOTE_PREFIX_STATE_RESTORING;
         String what = prefix.getTopic().isEmpty()

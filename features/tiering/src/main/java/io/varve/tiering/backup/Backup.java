@@ -99,6 +99,11 @@ final class Backup {
                 >= bucket.settings.checkpointsKept();
     }
 
+    /** Returns the id of the cluster that wrote a described prefix, or an empty string if it has no checkpoint. */
+    String writer() {
+        return newest.getPartitions() == 0 ? "" : Writers.of(newest);
+    }
+
     static boolean isComplete(Checkpoint checkpoint) {
         return checkpoint.getPartitions() > 0 && checkpoint.getHighWatermarksCount() == checkpoint.getPartitions();
     }

@@ -7,6 +7,7 @@ import io.varve.broker.security.AuditLog;
 import io.varve.broker.security.Caller;
 import io.varve.broker.security.ClientText;
 import io.varve.metadata.Controller;
+import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.machine.FeatureLevels;
 import io.varve.proto.internal.v1.ForwardBackupCallRequest;
 import io.varve.proto.internal.v1.ForwardBackupCallResponse;
@@ -17,6 +18,8 @@ import io.varve.proto.v1.ListRemotePrefixesResponse;
 import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.PurgeRemotePrefixRequest;
 import io.varve.proto.v1.PurgeRemotePrefixResponse;
+import io.varve.proto.v1.RestoreClusterStateRequest;
+import io.varve.proto.v1.RestoreClusterStateResponse;
 import io.varve.proto.v1.RestoreState;
 import io.varve.proto.v1.RestoreTopicsRequest;
 import io.varve.proto.v1.RestoreTopicsResponse;
@@ -50,10 +53,16 @@ public final class BackupAdmin {
 
     public CompletableFuture<RestoreTopicsResponse> restore(Caller caller, RestoreTopicsRequest request) {
         caller.authorize(request);
+        if (request.getSource().getCluster() || request.getSource().getConsistent()) {
+            requireFeatureLevel(FeatureRange.CLUSTER_COPIES);
+        }
         if (request.getExecute()) { // A request that fails may have created some of its topics.
-            String what = request.getAll()
-                    ? "all topics"
-                    : ClientText.escaped(String.join(", ", request.getTopicsList()), TEXT_MAX);
+            RestoreTopicsRequest flat = RestoreSelection.flatten(request);
+            String what = request.getSource().getCluster()
+                    ? "the cluster"
+                    : flat.getAll()
+                            ? "all topics"
+                            : ClientText.escaped(String.join(", ", flat.getTopicsList()), TEXT_MAX);
             audit.changed(caller, "requested to restore " + what);
         }
         return backups().restore(request).thenApply(plan -> {
@@ -64,6 +73,19 @@ public final class BackupAdmin {
             }
             return plan;
         });
+    }
+
+    public CompletableFuture<RestoreClusterStateResponse> restoreState(
+            Caller caller, RestoreClusterStateRequest request) {
+        caller.authorize(request);
+        requireFeatureLevel(FeatureRange.CLUSTER_COPIES);
+        audit.changed(
+                caller,
+                request.getKind().isEmpty()
+                        ? "requested to end the cluster's restore, and to set backup.enable=true"
+                        : "requested to restore page " + request.getPage() + " of the state "
+                                + ClientText.escaped(request.getKind(), TEXT_MAX));
+        return backups().restoreState(request);
     }
 
     public CompletableFuture<DescribeRestoresResponse> describe(Caller caller, DescribeRestoresRequest request) {
@@ -87,7 +109,7 @@ public final class BackupAdmin {
     }
 
     private CompletableFuture<ForwardBackupCallResponse> toController(ForwardBackupCallRequest call) {
-        requireFeatureLevel();
+        requireFeatureLevel(FeatureRange.TIERING);
         return router.callController(call, ForwardBackupCallResponse.class, FORWARD_TIMEOUT, this::answer);
     }
 
@@ -101,12 +123,12 @@ public final class BackupAdmin {
     }
 
     private Backups backups() {
-        requireFeatureLevel();
+        requireFeatureLevel(FeatureRange.TIERING);
         return local.get();
     }
 
-    private void requireFeatureLevel() {
-        FeatureLevels.tieringRefusal(router.image()).ifPresent(refusal -> {
+    private void requireFeatureLevel(int level) {
+        FeatureLevels.below(router.image(), level).ifPresent(refusal -> {
             throw new BrokerException(BrokerException.errorOf(refusal, Outcome.OUTCOME_NOT_APPLIED));
         });
     }

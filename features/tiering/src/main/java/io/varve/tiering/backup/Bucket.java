@@ -143,6 +143,14 @@ final class Bucket {
                         : CompletableFuture.failedFuture(failure));
     }
 
+    /** Returns empty if the future fails because an object is missing or corrupt. */
+    static <T> CompletableFuture<Optional<T>> ifReadable(CompletableFuture<T> read) {
+        return read.thenApply(Optional::of)
+                .exceptionallyCompose(failure -> isDamage(failure)
+                        ? CompletableFuture.completedFuture(Optional.empty())
+                        : CompletableFuture.failedFuture(failure));
+    }
+
     static boolean isDamage(Throwable failure) {
         return is(failure, StoreException.Kind.NOT_FOUND) || is(failure, StoreException.Kind.CORRUPT);
     }
@@ -195,9 +203,9 @@ final class Bucket {
     }
 
     /** Returns when the newest object under a prefix was written, or -1 if it has none. */
-    CompletableFuture<Long> newestWriteMillis(RemotePrefix prefix) {
+    CompletableFuture<Long> newestWriteMillis(String prefix) {
         long[] newest = {-1};
-        return walk(Keys.topic(prefix), object -> {
+        return walk(prefix + "/", object -> {
                     newest[0] = Math.max(newest[0], object.modifiedMillis());
                     return done();
                 })
@@ -207,6 +215,11 @@ final class Bucket {
     /** The object with the checkpoint that a restore into this prefix applies. */
     static String restoreKey(RemotePrefix target) {
         return Keys.topic(target) + "restore";
+    }
+
+    /** Returns what the restore of a topic applied, if it is still known: the first prefix of a compacted topic is purged later. */
+    CompletableFuture<Optional<Checkpoint>> applied(UUID topicId) {
+        return ifReadable(checkpoint(restoreKey(new RemotePrefix(topicId, 0))));
     }
 
     static String directory(RemotePrefix prefix, int partition) {

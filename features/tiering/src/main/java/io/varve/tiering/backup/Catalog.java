@@ -66,7 +66,11 @@ record Catalog(Bucket bucket, BackupPort port) {
     CompletableFuture<ListRemotePrefixesResponse> list(ListRemotePrefixesRequest request) {
         boolean isAll = request.getId().isEmpty();
         List<RemotePrefixDescription> found = new ArrayList<>();
-        return (isAll ? all() : describe(List.of(parse(request.getId()))))
+        Writers writers = new Writers();
+        return (isAll
+                        ? all().thenCompose(all ->
+                                writers.read(bucket, port.image(), all).thenApply(read -> all))
+                        : describe(List.of(parse(request.getId()))))
                 .thenCompose(backups -> bucket.each(
                         backups,
                         Bucket.PARALLEL,
@@ -83,6 +87,7 @@ record Catalog(Bucket bucket, BackupPort port) {
                             .thenComparing(RemotePrefixDescription::getId));
                     return ListRemotePrefixesResponse.newBuilder()
                             .addAllPrefixes(found)
+                            .addAllWriters(writers.all())
                             .build();
                 });
     }
@@ -97,10 +102,11 @@ record Catalog(Bucket bucket, BackupPort port) {
                         .map(TopicImage::name)
                         .orElse(removed == null ? backup.newest.getTopic() : removed.name()))
                 .setState(state(image, backup.prefix))
+                .setWriter(backup.writer())
                 .setPartitions(backup.newest.getPartitions())
                 .setDeletedMs(Round.timeOf(backup.removal));
         if (description.getTopic().isEmpty()) {
-            return bucket.newestWriteMillis(backup.prefix)
+            return bucket.newestWriteMillis(backup.prefix.toString())
                     .thenApply(newest -> newest < 0 ? Optional.empty() : Optional.of(description.build()));
         }
         return backup.measure(parallel)

@@ -13,7 +13,10 @@ import io.varve.tiering.store.StoreException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
@@ -21,6 +24,18 @@ import java.util.random.RandomGenerator;
  * can run it at the same time. <i>Confined to the loop.</i>
  */
 final class PartitionCopy {
+    /**
+     * What is copied.
+     *
+     * @param cut returns the manifest to commit, after it has written the objects that {@code isNew} accepts
+     */
+    record Source(
+            String directory,
+            Supplier<CompletableFuture<Manifest>> manifest,
+            Predicate<ObjectEntry> isNew,
+            Function<Manifest, CompletableFuture<Manifest>> cut) {}
+
+    private final Source origin;
     private final Bucket bucket;
     private final String from;
     private final String to;
@@ -33,9 +48,11 @@ final class PartitionCopy {
     private boolean isResuming = true;
 
     /** @param onCopied is told the bytes of batches that the target has gained or lost; it throws to stop the copy */
-    PartitionCopy(Bucket bucket, String from, String to, int parallel, RandomGenerator random, LongConsumer onCopied) {
+    PartitionCopy(
+            Bucket bucket, Source origin, String to, int parallel, RandomGenerator random, LongConsumer onCopied) {
         this.bucket = bucket;
-        this.from = from;
+        this.origin = origin;
+        this.from = origin.directory();
         this.to = to;
         this.parallel = parallel;
         this.random = random;
@@ -47,8 +64,7 @@ final class PartitionCopy {
         return Bucket.ifExists(bucket.manifest(to)).thenCompose(existing -> {
             existing.ifPresent(manifest -> manifest.getEntriesList().forEach(this::count));
             return existing.map(CompletableFuture::completedFuture)
-                    .orElseGet(
-                            () -> Backup.sourceManifest(bucket, from).thenCompose(source -> copy(source, endOffset)));
+                    .orElseGet(() -> origin.manifest().get().thenCompose(source -> copy(source, endOffset)));
         });
     }
 
@@ -61,7 +77,26 @@ final class PartitionCopy {
                             "it ends at offset " + source.getEndOffset() + ", but ended at " + endOffset
                                     + " when the restore began");
         }
-        List<ObjectEntry> entries = source.getEntriesList();
+        return origin.cut()
+                .apply(source)
+                .thenCompose(this::copyAndCommit)
+                .exceptionallyCompose(failure -> !Bucket.is(failure, StoreException.Kind.NOT_FOUND)
+                        ? CompletableFuture.failedFuture(failure)
+                        : origin.manifest().get().thenCompose(newer -> {
+                            if (newer.getSequence() <= source.getSequence()) { // O18
+                                return CompletableFuture.failedFuture(failure);
+                            }
+                            // The source is alive, and has expired or replaced the object.
+                            onCopied.accept(-copiedBytes);
+                            copiedBytes = 0;
+                            isResuming = true;
+                            return copy(newer, endOffset);
+                        }));
+    }
+
+    private CompletableFuture<Manifest> copyAndCommit(Manifest source) {
+        List<ObjectEntry> entries =
+                source.getEntriesList().stream().filter(origin.isNew().negate()).toList();
         return bucket.each(
                         entries.stream()
                                 .filter(entry -> entry.getPageEntries() > 0)
@@ -74,19 +109,7 @@ final class PartitionCopy {
                                 .toList(),
                         parallel,
                         this::copy))
-                .thenCompose(copied -> commit(source))
-                .exceptionallyCompose(failure -> !Bucket.is(failure, StoreException.Kind.NOT_FOUND)
-                        ? CompletableFuture.failedFuture(failure)
-                        : bucket.manifest(from).thenCompose(newer -> {
-                            if (newer.getSequence() == source.getSequence()) { // O18
-                                return CompletableFuture.failedFuture(failure);
-                            }
-                            // The source is alive, and has expired or replaced the object.
-                            onCopied.accept(-copiedBytes);
-                            copiedBytes = 0;
-                            isResuming = true;
-                            return copy(newer, endOffset);
-                        }));
+                .thenCompose(copied -> commit(source));
     }
 
     /** A page is copied after its objects, so that it stands for them when the copy is repeated. */

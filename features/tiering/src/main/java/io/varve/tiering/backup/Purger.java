@@ -2,6 +2,8 @@
 package io.varve.tiering.backup;
 
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.state.RestoreMarker;
+import io.varve.metadata.image.ClusterConfigs;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.image.RemovedPrefix;
@@ -12,10 +14,12 @@ import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.PurgeRemotePrefixResponse;
 import io.varve.storage.RetentionClock;
 import io.varve.tiering.backup.Backup.Round;
+import io.varve.tiering.core.Manifests;
 import io.varve.tiering.format.Keys;
 import io.varve.tiering.store.ObjectStore;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -91,7 +95,7 @@ final class Purger {
             isBusy = true;
             last = one.prefix();
             var unused = (removals.containsKey(one.prefix())
-                            ? new Purge(one.prefix()).run()
+                            ? new Purge(one.prefix().toString()).run()
                             : record(one, image.index()))
                     .thenRun(() -> isFailing = false)
                     .exceptionallyCompose(failure -> {
@@ -134,7 +138,11 @@ final class Purger {
     }
 
     /** Starts the purge of a prefix unless an operator's purge is running, and reports its progress after a while. */
-    CompletableFuture<PurgeRemotePrefixResponse> purge(RemotePrefix prefix) {
+    CompletableFuture<PurgeRemotePrefixResponse> purge(String id) {
+        String text = id.strip().replaceFirst("/$", "");
+        String prefix = text.matches("(clusters|restores)/[0-9a-f]{1,64}")
+                ? text
+                : Catalog.parse(id).toString();
         Purge purge = requested;
         if (purge == null || (purge.ended.isDone() && !purge.prefix.equals(prefix))) {
             Purge started = new Purge(prefix);
@@ -160,8 +168,8 @@ final class Purger {
     }
 
     /** A cluster that uses a prefix writes a checkpoint to it at every interval. */
-    private CompletableFuture<Void> requireIdle(RemotePrefix prefix) {
-        if (port.image().removedPrefixes().containsKey(prefix)) {
+    private CompletableFuture<Void> requireIdle(String prefix) {
+        if (removed(prefix).isPresent()) {
             return Bucket.done();
         }
         return bucket.newestWriteMillis(prefix).thenAccept(newest -> {
@@ -177,34 +185,40 @@ final class Purger {
         });
     }
 
+    private Optional<RemotePrefix> removed(String prefix) {
+        return RemotePrefix.parse(prefix).filter(port.image().removedPrefixes()::containsKey);
+    }
+
     private static BrokerException inUse(String message, String hint) {
         return new BrokerException(ErrorReason.ERROR_REASON_REMOTE_PREFIX_IN_USE, message, hint);
     }
 
     private final class Purge {
-        final RemotePrefix prefix;
+        final String prefix;
         final PurgeRemotePrefixResponse.Builder progress = PurgeRemotePrefixResponse.newBuilder();
         CompletableFuture<Void> ended = Bucket.done();
         private long checkedIndex = -1;
 
-        Purge(RemotePrefix prefix) {
+        Purge(String prefix) {
             this.prefix = prefix;
         }
 
         /** The checkpoints go first, so that no restore of a partial prefix can begin. The removal goes last, so that a successor need not wait again. */
         CompletableFuture<Void> run() {
-            Round removal = removals.get(prefix);
-            String lastKey = removal == null ? "" : removal.key(prefix);
-            String directory = Keys.topic(prefix);
+            String lastKey = RemotePrefix.parse(prefix)
+                    .flatMap(topic -> Optional.ofNullable(removals.get(topic)).map(removal -> removal.key(topic)))
+                    .orElse("");
+            String directory = prefix + "/";
             return bucket.walk(
                             Keys.checkpoints(directory),
                             object -> object.key().equals(lastKey) ? Bucket.done() : delete(object))
+                    .thenCompose(deleted -> bucket.walk(Manifests.witnesses(directory), this::delete))
                     .thenCompose(deleted -> bucket.walk(
                             directory, object -> object.key().equals(lastKey) ? Bucket.done() : delete(object)))
                     .thenCompose(deleted -> bucket.walk(Keys.checkpoints(directory), this::delete))
-                    .thenCompose(deleted -> port.image().removedPrefixes().containsKey(prefix)
-                            ? bucket.onLoop(port.controller().forgetPrefix(prefix))
-                            : Bucket.done())
+                    .thenCompose(deleted -> removed(prefix)
+                            .map(topic -> bucket.onLoop(port.controller().forgetPrefix(topic)))
+                            .orElseGet(Bucket::done))
                     .thenRun(() -> LOG.info(
                             "purged prefix {} from the remote store: {} objects",
                             prefix,
@@ -225,15 +239,24 @@ final class Purger {
             if (image.index() == checkedIndex) {
                 return;
             }
-            owner(image, prefix).ifPresent(topic -> {
+            String own = Keys.cluster(ClusterConfigs.of(image).backupWriter());
+            if (List.of(own, RestoreMarker.of(image).get(RestoreMarker.COPY)).contains(prefix + "/")) {
+                throw inUse("prefix " + prefix + " belongs to this cluster", Catalog.LIST_HINT);
+            }
+            Optional<RemotePrefix> ofTopic = RemotePrefix.parse(prefix);
+            ofTopic.flatMap(id -> owner(image, id)).ifPresent(topic -> {
                 throw inUse(
                         "prefix " + prefix + " belongs to topic " + topic.name(),
                         "delete the topic or disable its tiering first");
             });
-            String restored = sources(image).get(prefix);
+            // The metadata does not say which writer's point a copy reads.
+            String restored = ofTopic.isPresent()
+                    ? sources(image).get(ofTopic.get())
+                    : sources(image).values().stream().min(String::compareTo).orElse(null);
             if (restored != null) {
                 throw inUse(
-                        "topic " + restored + " is being restored from prefix " + prefix,
+                        "topic " + restored + " is being restored" + (ofTopic.isPresent() ? " from" : ", and may need")
+                                + " prefix " + prefix,
                         "wait for the restore, or delete that topic");
             }
             checkedIndex = image.index();

@@ -2,10 +2,11 @@
 package io.varve.tiering.backup;
 
 import io.varve.broker.error.BrokerException;
-import io.varve.broker.security.ClientText;
+import io.varve.broker.mqtt.MqttSetup;
+import io.varve.broker.state.RestoreMarker;
+import io.varve.broker.state.SchemaIds;
 import io.varve.metadata.MetadataRejection;
 import io.varve.metadata.NewTopicSpec;
-import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.image.TopicRestore;
@@ -34,16 +35,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Answers one {@code RestoreTopics} request: it selects prefixes and a restore point, and creates the topics (O18). <i>Confined to the loop.</i> */
+/** Answers one {@code RestoreTopics} request: it finds the restore point of the selected prefixes, and creates the topics (O18). <i>Confined to the loop.</i> */
 final class RestorePlan {
     private final Bucket bucket;
     private final BackupPort port;
@@ -51,17 +49,26 @@ final class RestorePlan {
     private final RestoreTopicsRequest request;
 
     /** By the name of the new topic. */
-    private final SortedMap<String, Backup> selected = new TreeMap<>();
+    private final SortedMap<String, Backup> selected;
 
     private final SortedMap<String, TopicRestorePlan> plans = new TreeMap<>();
-    private final SortedSet<RemotePrefix> withoutCheckpoint = new TreeSet<>();
+    private final RestoreTopicsResponse.Builder response = RestoreTopicsResponse.newBuilder();
+    private final RestoreNotes notes = new RestoreNotes();
+    private final boolean isCluster;
+    private final ClusterRestore cluster;
+    private final RestoreSelection selection;
+    private @Nullable RestorePoint point;
     private @Nullable Round common;
 
     RestorePlan(Bucket bucket, BackupPort port, RandomGenerator random, RestoreTopicsRequest request) {
         this.bucket = bucket;
         this.port = port;
         this.random = random;
-        this.request = request;
+        this.request = RestoreSelection.flatten(request);
+        this.isCluster = request.getSource().getCluster();
+        this.cluster = new ClusterRestore(bucket, port, notes, request.getForce());
+        this.selection = new RestoreSelection(cluster, this.request);
+        this.selected = selection.selected;
     }
 
     CompletableFuture<RestoreTopicsResponse> run() {
@@ -76,107 +83,99 @@ final class RestorePlan {
                     ErrorReason.ERROR_REASON_INVALID_REPLICATION_FACTOR,
                     "the replication factor is " + request.getReplicationFactor() + ", but must be at least 1");
         }
-        List<RemotePrefix> ids =
-                request.getIdsList().stream().map(Catalog::parse).toList();
-        return new Catalog(bucket, port)
-                .all()
-                .thenAccept(all -> select(all, ids))
-                .thenCompose(chosen -> bucket.each(
-                        List.copyOf(withoutCheckpoint),
-                        Bucket.PARALLEL,
-                        prefix -> bucket.newestWriteMillis(prefix).thenAccept(newest -> {
-                            if (newest < 0) {
-                                withoutCheckpoint.remove(prefix);
-                            }
-                        })))
-                .thenCompose(chosen -> Backup.measureAll(bucket, List.copyOf(selected.values())))
-                .thenCompose(measured -> Backup.commonRestorePoint(bucket, List.copyOf(selected.values())))
-                .thenAccept(this::use)
-                .thenCompose(chosen -> bucket.storeId())
+        return (isCluster && request.getExecute() ? cluster.catchUp() : Bucket.done())
+                .thenCompose(current -> selection.run())
+                .thenRun(() -> point = selection.point)
+                .thenCompose(chosen -> measure())
+                .thenCompose(measured -> bucket.storeId())
                 // Every topic is validated before the first one is created.
                 .thenCompose(id -> bucket.each(List.copyOf(selected.keySet()), Bucket.PARALLEL, name -> plan(name, id))
-                        .thenCompose(planned -> request.getExecute() ? beginAll(id) : Bucket.done()))
-                .thenApply(begun -> {
-                    LongSummaryStatistics points = plans.values().stream()
-                            .mapToLong(TopicRestorePlan::getRestorePointMs)
-                            .summaryStatistics();
-                    return RestoreTopicsResponse.newBuilder()
-                            .addAllTopics(plans.values())
-                            .setRestorePointMs(points.getMin())
-                            .setForced(points.getMin() == 0 || (common == null && points.getMin() != points.getMax()))
-                            .addAllOmittedIds(withoutCheckpoint.stream()
-                                    .map(RemotePrefix::toString)
-                                    .toList())
-                            .build();
-                });
+                        .thenCompose(planned -> isCluster ? planCluster(Objects.requireNonNull(point)) : Bucket.done())
+                        .thenCompose(planned -> request.getExecute()
+                                ? raiseSchemaIds().thenCompose(raised -> beginAll(id))
+                                : Bucket.done()))
+                .thenApply(begun -> respond());
     }
 
-    private void select(List<Backup> all, List<RemotePrefix> ids) {
-        MetadataImage image = port.image();
-        SortedMap<String, List<Backup>> byName = new TreeMap<>();
-        request.getTopicsList().forEach(name -> byName.put(name.strip(), new ArrayList<>()));
-        for (Backup backup : all) {
-            boolean isWanted = request.getAll()
-                    ? ids.contains(backup.prefix)
-                            || (backup.removal == null
-                                    && Catalog.state(image, backup.prefix)
-                                            == RemotePrefixState.REMOTE_PREFIX_STATE_UNOWNED)
-                    : byName.containsKey(backup.newest.getTopic());
-            if (isWanted && backup.newest.getPartitions() > 0) {
-                byName.computeIfAbsent(backup.newest.getTopic(), name -> new ArrayList<>())
-                        .add(backup);
-            } else if (isWanted && request.getAll()) {
-                withoutCheckpoint.add(backup.prefix);
-            }
+    private RestoreTopicsResponse respond() {
+        if (!isCluster
+                && selected.containsKey(MqttSetup.DEFAULT_TOPIC)
+                && port.image().mqttRoutes().list().isEmpty()) {
+            notes.add(MqttSetup.ROUTE_NOT_COPIED);
         }
-        for (RemotePrefix id : ids) {
-            if (byName.values().stream().flatMap(List::stream).noneMatch(backup -> backup.prefix.equals(id))) {
-                throw notFound("prefix " + id + " is not a backup of a topic that is to be restored");
-            }
+        if (point == null) {
+            LongSummaryStatistics points = plans.values().stream()
+                    .mapToLong(TopicRestorePlan::getRestorePointMs)
+                    .summaryStatistics();
+            response.setRestorePointMs(points.getMin())
+                    .setForced(points.getMin() == 0 || (common == null && points.getMin() != points.getMax()));
+        } else {
+            response.setRestorePointMs(point.listed().getTimeMs())
+                    .setForced(!point.listed().getReached());
         }
-        if (byName.isEmpty()) {
-            throw notFound("the remote store has no backup of another cluster's topics");
-        }
-        byName.forEach((name, backups) -> {
-            String target =
-                    request.getNewName().isEmpty() ? name : request.getNewName().strip();
-            selected.put(target, choose(name, image.topic(target), backups, ids));
-        });
+        selection.withoutCheckpoint.forEach(prefix -> response.addOmittedIds(prefix.toString()));
+        return response.addAllTopics(plans.values())
+                .addAllNotes(notes.list())
+                .setWriter(selection.writer)
+                .build();
     }
 
-    private static Backup choose(
-            String name, Optional<TopicImage> existing, List<Backup> backups, List<RemotePrefix> ids) {
-        if (backups.isEmpty()) {
-            throw notFound("the remote store has no backup of a topic " + ClientText.escaped(name, 250));
+    private CompletableFuture<Void> measure() {
+        List<Backup> backups = List.copyOf(selected.values());
+        RestorePoint at = point;
+        if (at == null) {
+            return Backup.measureAll(bucket, backups)
+                    .thenCompose(measured -> Backup.commonRestorePoint(bucket, backups))
+                    .thenAccept(this::use);
         }
-        List<Backup> named =
-                backups.stream().filter(backup -> ids.contains(backup.prefix)).toList();
-        List<Backup> left = named.isEmpty() ? backups : named;
-        if (existing.isPresent()) { // Repeating a restore resumes it.
-            Optional<RemotePrefix> source = existing.get().restore().map(TopicRestore::source);
-            return left.stream()
-                    .filter(backup -> source.equals(Optional.of(backup.prefix)))
-                    .findFirst()
-                    .orElseThrow(() -> new BrokerException(
-                            ErrorReason.ERROR_REASON_TOPIC_ALREADY_EXISTS,
-                            "topic " + existing.get().name()
-                                    + " already exists, and a restore never changes an existing topic",
-                            "delete the topic first, name only the other topics, or restore this one alone with --as"));
-        }
-        if (left.size() > 1) {
-            throw new BrokerException(
-                    ErrorReason.ERROR_REASON_AMBIGUOUS_BACKUP,
-                    "the remote store has " + left.size() + " backups of topics named " + name + ": "
-                            + left.stream()
-                                    .limit(10)
-                                    .map(backup -> backup.prefix.toString())
-                                    .collect(Collectors.joining(", ")),
-                    "compare them with varve remote list, and choose one with --id");
-        }
-        return left.get(0);
+        return bucket.each(
+                backups,
+                Bucket.PARALLEL,
+                backup -> backup.measure(Math.max(1, Bucket.PARALLEL / backups.size()))
+                        .thenCompose(measured -> at.isCut() ? at.cut(backup, notes) : Bucket.done())
+                        .exceptionallyCompose(failure -> {
+                            if (!isCluster || !request.getForce() || !Bucket.isDamage(failure)) {
+                                return CompletableFuture.failedFuture(failure);
+                            }
+                            selected.values().remove(backup);
+                            notes.needAction("topic " + backup.newest.getTopic() + " is left out: "
+                                    + Bucket.errorOf(failure).getMessage());
+                            return Bucket.done();
+                        }));
     }
 
-    private static BrokerException notFound(String message) {
+    /** A device can create the default MQTT topic until the marker is set, so that topic is released both before and after. */
+    private CompletableFuture<Void> planCluster(RestorePoint chosen) {
+        RestoreMarker planned = cluster.planned(chosen, random);
+        return cluster.describe(planned, response)
+                .thenCompose(described -> !request.getExecute()
+                        ? Bucket.done()
+                        : releaseMqttTopic()
+                                .thenCompose(released -> cluster.begin(chosen, planned))
+                                .thenAccept(copy -> point = copy)
+                                .thenCompose(begun -> releaseMqttTopic()));
+    }
+
+    private CompletableFuture<Void> releaseMqttTopic() {
+        return selected.keySet().stream().anyMatch(selection::replaces)
+                ? bucket.onLoop(port.releaseDefaultMqttTopic())
+                : Bucket.done();
+    }
+
+    /** R12: the records of another cluster carry its schema ids, whether or not its schemas are restored. */
+    private CompletableFuture<Void> raiseSchemaIds() {
+        return fresh().stream()
+                .map(this::backup)
+                .filter(backup ->
+                        Catalog.state(port.image(), backup.prefix) == RemotePrefixState.REMOTE_PREFIX_STATE_UNOWNED)
+                .map(backup ->
+                        backup.newest.hasHighestSchemaId() ? backup.newest.getHighestSchemaId() : SchemaIds.UNKNOWN)
+                .max(Integer::compare)
+                .map(id -> bucket.onLoop(SchemaIds.raise(port.controller(), port.image(), id)))
+                .orElseGet(Bucket::done);
+    }
+
+    static BrokerException notFound(String message) {
         return new BrokerException(ErrorReason.ERROR_REASON_RESOURCE_NOT_FOUND, message, Catalog.LIST_HINT);
     }
 
@@ -216,13 +215,14 @@ final class RestorePlan {
         Optional<TopicImage> begun = begun(name);
         Backup backup = backup(name);
         CompletableFuture<Checkpoint> applied = begun.isPresent()
-                // The prefix into which a compacted topic was copied is purged later.
-                ? Bucket.ifExists(bucket.checkpoint(
-                                Bucket.restoreKey(new RemotePrefix(begun.get().id(), 0))))
-                        .thenApply(found -> found.orElse(backup.newest))
-                : bucket.onLoop(port.controller().validateRestore(spec(name), backup.prefix, storeId))
-                        .exceptionallyCompose(RestorePlan::refused)
-                        .thenCompose(valid -> toApply(backup));
+                ? bucket.applied(begun.get().id())
+                        .thenApply(found -> found.map(stored -> requireSamePoint(name, stored))
+                                .orElse(backup.newest))
+                : selection.replaces(name)
+                        ? toApply(backup)
+                        : bucket.onLoop(port.controller().validateRestore(spec(name), backup.prefix, storeId))
+                                .exceptionallyCompose(RestorePlan::refused)
+                                .thenCompose(valid -> toApply(backup));
         return applied.thenAccept(checkpoint -> plans.put(
                 name,
                 TopicRestorePlan.newBuilder()
@@ -234,8 +234,28 @@ final class RestorePlan {
                         .setSizeBytes(checkpoint.getSizeBytes())
                         .setRestorePointMs(checkpoint.getTimeMs())
                         .setGroups(checkpoint.getGroupsCount())
+                        .setOmittedRecords(checkpoint.getOmittedOffsets())
+                        .setUnstableRecords(
+                                Bucket.numbers(checkpoint.getCutPoint().isEmpty() ? 0 : checkpoint.getPartitions())
+                                        .stream()
+                                        .mapToLong(
+                                                i -> checkpoint.getHighWatermarks(i) - checkpoint.getStableOffsets(i))
+                                        .sum())
                         .setState(begun.map(Restorer::state).orElse(RestoreState.RESTORE_STATE_PLANNED))
                         .build()));
+    }
+
+    /** O25: a topic from an earlier request must not pass for a part of this point. */
+    private Checkpoint requireSamePoint(String name, Checkpoint applied) {
+        if (point != null
+                && (point.isCut() == applied.getCutPoint().isEmpty()
+                        || applied.getTimeMs() != point.listed().getTimeMs())) {
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_TOPIC_ALREADY_EXISTS,
+                    "topic " + name + " was restored with other options, or from another restore point",
+                    "delete the topic first, or follow its restore with varve remote restore " + name);
+        }
+        return applied;
     }
 
     private NewTopicSpec spec(String name) {
@@ -263,15 +283,22 @@ final class RestorePlan {
     /** Returns the checkpoint that the restore applies: the offsets of the restore point, and the remote ends that the copy must reach. */
     private CompletableFuture<Checkpoint> toApply(Backup backup) {
         Round own = backup.restorePoint;
-        Round point = own == null || common == null ? own : common;
+        Round round = own == null || common == null ? own : common;
+        RestorePoint at = point;
         Checkpoint.Builder applied = backup.newest.toBuilder()
-                .setTimeMs(Math.min(Round.timeOf(point), Round.timeOf(own)))
+                .setTimeMs(at != null ? at.listed().getTimeMs() : Math.min(Round.timeOf(round), Round.timeOf(own)))
                 .setSizeBytes(backup.sizeBytes);
         Arrays.stream(backup.endOffsets).forEach(applied::addHighWatermarks);
-        return backup.read(backup.rounds, (round, checkpoint) -> Backup.isComplete(checkpoint))
-                .thenCompose(newest -> (point == null
-                                ? CompletableFuture.completedFuture(newest)
-                                : readPoint(backup, point))
+        if (at != null && at.isCut()) { // O25: later commits do not count.
+            return at.checkpoint(backup)
+                    .thenApply(atPoint -> applied.setCutPoint(at.keys())
+                            .addAllGroups(resumed(atPoint, atPoint, backup))
+                            .build());
+        }
+        return backup.read(backup.rounds, (any, checkpoint) -> Backup.isComplete(checkpoint))
+                .thenCompose(newest -> (at != null
+                                ? at.checkpoint(backup)
+                                : round == null ? CompletableFuture.completedFuture(newest) : readPoint(backup, round))
                         .thenApply(atPoint -> applied.addAllGroups(resumed(atPoint, newest, backup))
                                 .build()));
     }
@@ -331,14 +358,19 @@ final class RestorePlan {
 
     /** O18: dead-letter topics come first, because a restored queue would otherwise create an empty one under the same name. */
     private CompletableFuture<Void> beginAll(UUID storeId) {
-        Map<Boolean, List<String>> byPriority = fresh().stream()
-                .collect(Collectors.partitioningBy(name -> Boolean.parseBoolean(
-                        backup(name).newest.getConfigsMap().get(TopicConfigCatalog.DEAD_LETTERS_ENABLE))));
+        SortedMap<Integer, List<String>> byPriority = new TreeMap<>();
+        for (String name : fresh()) {
+            Checkpoint topic = backup(name).newest;
+            boolean isFirst = Boolean.parseBoolean(topic.getConfigsMap().get(TopicConfigCatalog.DEAD_LETTERS_ENABLE));
+            // Topics with kept objects follow, because a running source soon deletes those (O24).
+            byPriority
+                    .computeIfAbsent(isFirst ? 0 : topic.getKept() ? 1 : 2, any -> new ArrayList<>())
+                    .add(name);
+        }
         return bucket.each(
-                List.of(true, false),
+                List.copyOf(byPriority.values()),
                 1,
-                first -> bucket.each(
-                        Objects.requireNonNull(byPriority.get(first)), Bucket.PARALLEL, name -> begin(name, storeId)));
+                names -> bucket.each(names, Bucket.PARALLEL, name -> begin(name, storeId)));
     }
 
     /** The checkpoint is stored first, because the source may prune it while the restore runs. */

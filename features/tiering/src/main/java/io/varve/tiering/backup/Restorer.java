@@ -13,6 +13,7 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.image.TopicRestore.Phase;
+import io.varve.proto.tiering.v1.Checkpoint;
 import io.varve.proto.tiering.v1.CheckpointedGroup;
 import io.varve.proto.tiering.v1.Manifest;
 import io.varve.proto.v1.Error;
@@ -21,6 +22,8 @@ import io.varve.proto.v1.Isolation;
 import io.varve.proto.v1.OffsetQuery;
 import io.varve.proto.v1.RestoreProgress;
 import io.varve.proto.v1.RestoreState;
+import io.varve.queue.state.QueueProgress;
+import io.varve.tiering.format.Keys;
 import io.varve.tiering.store.StoreException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -57,6 +60,9 @@ final class Restorer {
 
     private final Set<Phase> busy = EnumSet.noneOf(Phase.class);
     private long seenIndex = -1;
+
+    /** Cuts hold objects in memory, so each waits for the one before it. */
+    private CompletableFuture<Void> lastCut = Bucket.done();
 
     Restorer(Bucket bucket, BackupPort port, RandomGenerator random) {
         this.bucket = bucket;
@@ -201,7 +207,7 @@ final class Restorer {
                             atOnce,
                             number -> new PartitionCopy(
                                             bucket,
-                                            Bucket.directory(source, number),
+                                            source(applied, number),
                                             Bucket.directory(target, number),
                                             Bucket.PARALLEL / atOnce,
                                             random,
@@ -216,6 +222,26 @@ final class Restorer {
                                             .max()
                                             .orElseThrow())))
                     .thenApply(loading -> "");
+        }
+
+        private PartitionCopy.Source source(Checkpoint applied, int number) {
+            boolean isCut = !applied.getCutPoint().isEmpty();
+            boolean isKept = isCut && applied.getKept();
+            String from = isKept ? Keys.kept(source, number) : Bucket.directory(source, number);
+            Supplier<CompletableFuture<Manifest>> read = () -> isKept
+                    ? ClusterBackup.keptManifest(bucket, applied.getCutPoint(), source, number)
+                    : Backup.sourceManifest(bucket, from);
+            if (!isCut) {
+                return new PartitionCopy.Source(from, read, entry -> false, CompletableFuture::completedFuture);
+            }
+            String to = Bucket.directory(target, number);
+            long stable = applied.getStableOffsets(number);
+            var cut = new PartitionCut(bucket, port, random, from, to, stable, applied.getHighWatermarks(number));
+            return new PartitionCopy.Source(from, read, cut::hasWritten, manifest -> {
+                var result = lastCut.thenCompose(before -> cut.run(manifest));
+                lastCut = result.handle((done, failure) -> null);
+                return result;
+            });
         }
 
         private void copied(long bytes) {
@@ -344,7 +370,9 @@ final class Restorer {
                                             one.getOffset(),
                                             Objects.requireNonNull(copies.get(one.getPartition()))
                                                     .getLogStartOffset()),
-                                    one.getMetadata())));
+                                    one.getMetadata(),
+                                    false,
+                                    new QueueProgress(one.getProgress()))));
             // O18: an existing queue keeps its configs.
             SortedMap<String, String> configs =
                     new TreeMap<>(port.image().hasGroupConfig(group.getName()) ? Map.of() : group.getConfigsMap());

@@ -12,6 +12,7 @@ import io.varve.proto.v1.ListRemotePrefixesRequest;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.PurgeRemotePrefixRequest;
 import io.varve.proto.v1.Resource;
+import io.varve.proto.v1.RestoreClusterStateRequest;
 import io.varve.proto.v1.RestoreState;
 import io.varve.proto.v1.RestoreTopicsRequest;
 import io.varve.proto.v1.RestoreTopicsResponse;
@@ -72,6 +73,7 @@ class BackupAdminTest {
         List<Supplier<CompletableFuture<?>>> calls = List.of(
                 () -> admin.list(caller, ListRemotePrefixesRequest.getDefaultInstance()),
                 () -> admin.restore(caller, RestoreTopicsRequest.getDefaultInstance()),
+                () -> admin.restoreState(caller, RestoreClusterStateRequest.getDefaultInstance()),
                 () -> admin.describe(caller, DescribeRestoresRequest.getDefaultInstance()),
                 () -> admin.purge(caller, PurgeRemotePrefixRequest.getDefaultInstance()));
 

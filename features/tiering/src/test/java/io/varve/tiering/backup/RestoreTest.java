@@ -12,12 +12,14 @@ import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TieringConfigs;
 import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.proto.coordinator.v1.PackedQueueState;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.RestoreState;
 import io.varve.proto.v1.RestoreTopicsRequest;
 import io.varve.proto.v1.RestoreTopicsResponse;
 import io.varve.proto.v1.SkippedGroup;
 import io.varve.proto.v1.TopicRestorePlan;
+import io.varve.queue.state.QueueProgress;
 import io.varve.record.BatchCopy;
 import io.varve.record.BatchHeader;
 import io.varve.record.TransactionMarker;
@@ -299,6 +301,22 @@ class RestoreTest {
                 .startsWith("its dead-letter topic dead could not be created");
         assertThat(next.groups.get("jobs").configs()).isEqualTo(Map.of(GroupConfigCatalog.DELIVERY_COUNT_LIMIT, "0"));
         assertThat(next.offsetsOf("jobs")).containsEntry("orders:0", 7L);
+    }
+
+    @Test
+    void shouldRestoreWhatAQueueHasFinishedAboveItsStartOffset() { // Q24
+        var state = PackedQueueState.newBuilder().setEndOffset(7).addGaps(5).addCounts(1);
+        var progress =
+                new QueueProgress(state.addFailures(1).addDueDeltasMs(9).build().toByteString());
+        var offsets = Map.of(new NamedPartition("orders", 0), new GroupOffsets.Offset(5, "", false, progress));
+        old.groups.put("jobs", new GroupOffsets("jobs", true, false, new TreeMap<>(offsets), new TreeMap<>(), ""));
+        orders();
+        BackupWorld next = old.successor();
+
+        next.restore(all());
+        next.pass(BackupWorld.DELAY);
+
+        assertThat(next.groups.get("jobs").offsets()).containsAllEntriesOf(offsets);
     }
 
     @Test
