@@ -25,7 +25,10 @@ final class LastBatch {
     }
 
     private static CompletableFuture<Optional<ByteBuffer>> belowRemotely(Tiers tiers, long end, Executor threads) {
-        if (end <= tiers.logStartOffset()) {
+        RemoteLog.Status remote = tiers.status();
+        // O20: neither tier has the batch if the store has missed a trim. The link must go on, because only it can
+        // repeat that trim.
+        if (end <= tiers.logStartOffset() || (remote.isKnown() && remote.endOffset() < end)) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
         return tiers.read(end - 1, false)

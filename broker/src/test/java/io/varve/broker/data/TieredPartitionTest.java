@@ -138,6 +138,8 @@ class TieredPartitionTest {
                 .isEqualTo(9);
         assertThat(reason(partition.trim(4))).isEqualTo(RejectReason.POLICY_VIOLATION);
         assertThat(remote.logStart).isZero();
+        remote.end = 6; // The store has missed a trim, which the link must be able to repeat.
+        assertThat(partition.lastNonEmptyBatch().join()).isEmpty();
         assertThat(offset(partition.trimCopy(10, EPOCH + 1))).isEqualTo(10);
         assertThat(partition.lastNonEmptyBatch().join()).isEmpty();
     }

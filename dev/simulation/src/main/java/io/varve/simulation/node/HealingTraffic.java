@@ -157,6 +157,10 @@ final class HealingTraffic {
 
     /** A written partition can lose its last complete replica with that node, and then waits for the operator (P31). */
     private void giveUpLostNode() {
+        if (view.committed().isEligible(lost)) { // It can still win an election, by the log that it has reported.
+            world.scheduler().after(LOOK_NANOS, "wait for the lost node's fencing", this::giveUpLostNode);
+            return;
+        }
         world.checker().stopping(lost, Stop.OTHER_DISK);
         world.checker().started(lost, new UUID(lost, -1));
         operator.giveUp(lost);

@@ -101,6 +101,7 @@ final class Coverage {
                         "tiering: resets after a loss",
                         "tiering: manifests recreated in an emptied prefix",
                         "tiering: compacted partitions restored",
+                        "tiering: cuts compared",
                         "tiering: outages outlasted");
             case COMBINED ->
                 List.of(

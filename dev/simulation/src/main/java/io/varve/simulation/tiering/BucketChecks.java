@@ -40,7 +40,7 @@ final class BucketChecks implements Bucket.Watcher {
     private final Map<RemotePrefix, Removal> removals = new TreeMap<>();
     private final Set<RemotePrefix> purging = new HashSet<>();
 
-    /** @param earliestMillis the time of the slowest wall clock when the removal was committed */
+    /** @param earliestMillis the time of the slowest wall clock when the removal was committed or marked */
     private record Removal(long earliestMillis, long trueMillis) {}
 
     BucketChecks(TierChecks checks) {
@@ -103,6 +103,11 @@ final class BucketChecks implements Bucket.Watcher {
                 committing(prefix, checks.log(new LogId(prefix.topicId(), partition)), Formats.manifest(key, bytes));
             } else if (directory.equals(Keys.checkpoints(Keys.topic(prefix)))) {
                 checks.restores().checkpointing(prefix, key, bytes);
+                // O14: the delay begins with the mark in the store, and a clock may have jumped back since the removal.
+                removals.computeIfPresent(
+                        prefix,
+                        (same, removal) -> new Removal(
+                                Math.min(removal.earliestMillis(), checks.earliestMillis()), removal.trueMillis()));
             } else if (before != null && Keys.parseObject(key) != null && !Arrays.equals(before.bytes(), bytes)) {
                 checks.fail("I53", "the object " + key + " is replaced by other bytes");
             }

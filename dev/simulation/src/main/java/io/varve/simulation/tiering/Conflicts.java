@@ -2,6 +2,7 @@
 package io.varve.simulation.tiering;
 
 import io.varve.metadata.topic.TieringConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.replication.Partition;
 import io.varve.simulation.client.SimOperator;
 import io.varve.simulation.mirror.Batch;
@@ -51,8 +52,19 @@ public final class Conflicts {
             operator.setConfigs(
                     log.topic, Map.of(TieringConfigs.ENABLE, "false", TieringConfigs.DELETE_ON_DISABLE, "true"));
         } else if (trim.find() && isGapExplained(log, backup, Long.parseLong(trim.group(1)))) {
+            closeGap(log, leader, Long.parseLong(trim.group(1)));
+        }
+    }
+
+    /** Only the link trims a mirror (X4), and neither while it is paused nor to the start of an earlier source. The operator then deletes it for a new copy (X14). */
+    private void closeGap(TierLog log, Partition leader, long offset) {
+        boolean isAdopted = log.topic.mode().isMirror() && log.hadRetention;
+        if (log.topic.mode().pause().isPresent() || isAdopted) {
+            noteRemedy(log, "conflicts resolved by a new mirror");
+            operator.deleteTopic(log.topic);
+        } else if (!log.topic.mode().isMirror()) {
             noteRemedy(log, "conflicts resolved by a trim");
-            writer.trim(log, leader, Long.parseLong(trim.group(1)));
+            writer.trim(log, leader, offset);
         }
     }
 
@@ -61,6 +73,15 @@ public final class Conflicts {
             checks.count(counter);
         }
         log.hadRemedy = true;
+    }
+
+    /** O8: the earlier leader's retention by size has counted uncommitted batches, which this leader does not have. */
+    private static boolean hasShrunkBelowRetention(TierLog log, long localStart) {
+        long limit = TopicConfigCatalog.number(log.topic, TopicConfigCatalog.RETENTION_BYTES);
+        long kept = log.history.between(localStart, Long.MAX_VALUE).stream()
+                .mapToLong(batch -> batch.bytes().remaining())
+                .sum();
+        return kept < limit && kept + log.uncommittedBytes >= limit;
     }
 
     private static boolean hasLostUploadedBatch(TierLog log, Backup backup) {
@@ -75,6 +96,8 @@ public final class Conflicts {
         }
         long leaderMillis = checks.earliestMillis(log.partition().leader());
         return log.expiredBeforeHold >= 0
+                || hasShrunkBelowRetention(log, localStart)
+                || localStart <= log.sourceStart.getAsLong() // O20
                 || log.expiredFrom(backup.startOffset(), log.history, leaderMillis) < localStart;
     }
 }

@@ -84,7 +84,7 @@ final class ReadChecks {
         boolean isWrong = reason == RejectReason.OFFSET_OUT_OF_RANGE || reason == RejectReason.LOG_TRUNCATED;
         Batch previous = history.at(position - 1);
         boolean isLost = history != log.history && (previous == null || !log.history.has(previous));
-        if (isWrong && position >= checks.deletableOffset(log) && !isLost) {
+        if (isWrong && position >= checks.deletableOffset(log) && position <= history.endOffset() && !isLost) {
             fail(
                     log,
                     "refuses offset " + position + " with " + reason + ", but has the offsets from "

@@ -62,7 +62,8 @@ final class TierLog {
     /** Whether it has ever been something other than a mirror, which has no retention of its own (O20). */
     boolean hadRetention;
 
-    private final LongSupplier sourceStart;
+    /** The offset to which a link may have trimmed it (X12). */
+    final LongSupplier sourceStart;
 
     TierLog(LogId id, TopicImage topic, LongSupplier sourceStart) {
         this.sourceStart = sourceStart;

@@ -283,7 +283,11 @@ final class Claim {
     private String remedy(long offset) {
         return isCompacted()
                 ? "; repair the bucket, or restore the backup under another name and disable tiering"
-                : "; repair the bucket, delete the records below offset " + offset
+                : "; repair the bucket, "
+                        + (local.mode() == WriteMode.MIRROR
+                                ? "resume the mirror if it is paused, promote it and "
+                                : "") // X4
+                        + "delete the records below offset " + offset
                         + (offset > local.endOffset() ? " once the log has reached it" : "") + ", or disable tiering";
     }
 }

@@ -243,6 +243,18 @@ class ClaimTest extends TieringFixture {
     }
 
     @Test
+    void shouldNotAdviseATrimThatAMirrorRefuses() {
+        first.mode = WriteMode.MIRROR;
+        FakeLog next = uploaded(first).successor(8).append(4, 1);
+        next.start = 10;
+
+        RemoteLog remote = lead(next);
+
+        assertThat(remote.status().conflict())
+                .contains("resume the mirror if it is paused, promote it and delete the records below offset 10");
+    }
+
+    @Test
     void shouldLeaveTheMarkersOfAMirrorToItsSource() {
         first.mode = WriteMode.MIRROR;
         uploadSpanningTransactions();
