@@ -234,6 +234,18 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "the configs and committed offsets of tiered topics were last backed up {{ $value }} s ago"}
+      - alert: VarveProtectionIncomplete
+        # An overdue restore point is a gap too. The window bridges a failover of the controller.
+        expr: max by (job, cluster, namespace, copy) (max_over_time(varve_protection_gaps[1m])) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations: {summary: "the {{ $labels.copy }} is incomplete or not current; varve cluster protection names the cause"}
+      - alert: VarveRestorePointOld
+        # This is three times the default of remote.upload.interval.ms. Set it to the loss that you can accept.
+        expr: max by (job, cluster, namespace) (varve_protection_restore_point_age_seconds{copy="backup"}) > 900
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "a restore would lose the last {{ $value }} s; varve cluster protection names the cause"}
       - alert: VarveRemoteRetentionHeld
         expr: sum by (job, cluster, namespace) (varve_remote_held_partitions) > 0
         for: 1d

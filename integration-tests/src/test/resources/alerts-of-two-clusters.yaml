@@ -200,6 +200,21 @@ tests:
           - {labels: '{alertname="VarveRemoteConflict", LABEL="a"}', value: 1}
           - {labels: '{alertname="VarveRemoteUploadBehind", LABEL="a"}', value: 1}
           - {labels: '{alertname="VarveRemoteCheckpointOld", LABEL="a"}', value: 1}
+  - name: a lasting gap fires across a failover, but a brief gap and a cluster without a backup do not
+    interval: 1m
+    input_series:
+      - {series: 'varve_protection_gaps{LABEL="a", instance="1", copy="backup"}', values: 1x9 0x10}
+      - {series: 'varve_protection_gaps{LABEL="a", instance="2", copy="backup"}', values: 0x9 1x10}
+      - {series: 'varve_protection_gaps{LABEL="b", copy="backup"}', values: 0x20}
+      - {series: 'varve_protection_gaps{LABEL="b", copy="link east"}', values: 0x14 1x5}
+      - {series: 'varve_protection_restore_point_age_seconds{LABEL="a", copy="backup"}', values: 300+60x20}
+      - {series: 'varve_protection_restore_point_age_seconds{LABEL="b", copy="backup"}', values: -1x20}
+    promql_expr_test:
+      - expr: count by (alertname, LABEL) (ALERTS{alertname=~"Varve(Protection|RestorePoint).*", alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="VarveProtectionIncomplete", LABEL="a"}', value: 1}
+          - {labels: '{alertname="VarveRestorePointOld", LABEL="a"}', value: 1}
   - name: a retention hold fires only after a day
     interval: 5m
     input_series:

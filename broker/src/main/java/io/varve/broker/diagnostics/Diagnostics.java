@@ -24,6 +24,8 @@ import io.varve.proto.v1.DescribeClusterRequest;
 import io.varve.proto.v1.DescribeClusterResponse;
 import io.varve.proto.v1.DescribeGroupsRequest;
 import io.varve.proto.v1.DescribeGroupsResponse;
+import io.varve.proto.v1.DescribeProtectionRequest;
+import io.varve.proto.v1.DescribeProtectionResponse;
 import io.varve.proto.v1.DescribeQueuesRequest;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.ExplainRequest;
@@ -59,6 +61,7 @@ public final class Diagnostics {
     private final TransactionExplanations openTransactions;
     private final MqttDiagnostics mqtt;
     private final List<Source> sources = new CopyOnWriteArrayList<>();
+    private final ProtectionCheck protection = new ProtectionCheck();
     private final CommitProbe probe;
 
     /** A feature's findings. It omits what the caller may not see. Its futures complete within a few seconds, and report a failure as a notice. */
@@ -123,6 +126,21 @@ public final class Diagnostics {
                                 .addAllAddresses(
                                         addresses(cluster, caller.origin().listener()))
                                 .build());
+    }
+
+    public ProtectionCheck protection() {
+        return protection;
+    }
+
+    public CompletableFuture<DescribeProtectionResponse> describeProtection(
+            Caller caller, DescribeProtectionRequest request) {
+        caller.authorize(request);
+        return snapshot()
+                .thenCombineAsync(
+                        protection.copies(),
+                        (cluster, copies) ->
+                                ProtectionCheck.describe(caller, cluster.image(), health(cluster, List.of()), copies),
+                        context.calls());
     }
 
     /** A node that knows that it is stale sends no probe, which would only time out. */

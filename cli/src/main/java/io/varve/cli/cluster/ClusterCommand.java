@@ -11,6 +11,7 @@ import picocli.CommandLine.Command;
         subcommands = {
             ClusterStatus.class,
             HealthCommand.class,
+            ProtectionCommand.class,
             ClusterRestart.class,
             ClusterUpgrade.class,
             ClusterAcknowledge.class

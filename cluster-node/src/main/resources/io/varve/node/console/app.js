@@ -11,6 +11,7 @@ import { mirrorPage, mirrorsPage } from "./mirrors.js";
 import { mqttPage, retainedPage, sessionPage, sessionsPage } from "./mqtt.js";
 import { address, failure, field, form, quiet, state } from "./parts.js";
 import { h, render } from "./preact.js";
+import { protectionPage } from "./protection.js";
 import { queuePage, queuesPage } from "./queues.js";
 import { reassignmentsPage } from "./reassignments.js";
 import { recordPage } from "./record.js";
@@ -37,6 +38,7 @@ const TABS = {
 const PAGES = {
   cluster: { tab: "cluster", load: clusterPage, title: () => "Cluster" },
   node: { tab: "cluster", load: nodePage, title: ({ id }) => `Node ${id}` },
+  protection: { tab: "cluster", load: protectionPage, title: () => "Protection" },
   topics: { tab: "topics", load: topicsPage, title: () => "Topics" },
   topic: { tab: "topics", load: topicPage, title: ({ topic }) => `Topic ${topic}` },
   partition: { tab: "topics", load: partitionPage, title: ({ topic, partition }) => `Partition ${topic}:${partition}` },

@@ -5,6 +5,7 @@ import { bytes, count, duration, word } from "./format.js";
 import {
   facts,
   failure,
+  link,
   nodeLink,
   nothing,
   PARTITION_COLUMNS,
@@ -58,6 +59,7 @@ export async function clusterPage(_query, { nodes, error }) {
       Offline: count(cluster.partitions.offline),
     }),
     why(cluster),
+    h("p", null, link("What would a disaster lose?", "protection")),
     cluster.partitions.topics === 0 && nothing("No topics yet. Create one:", "varve topic create greetings"),
     section("Traffic", plots(history)),
     section(

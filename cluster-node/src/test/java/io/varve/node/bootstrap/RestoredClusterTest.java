@@ -6,7 +6,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.AlterClusterConfigsRequest;
+import io.varve.proto.v1.ClusterServiceGrpc;
 import io.varve.proto.v1.ConfigServiceGrpc;
+import io.varve.proto.v1.DescribeProtectionRequest;
+import io.varve.proto.v1.DescribeProtectionResponse;
 import io.varve.proto.v1.ListRemotePrefixesRequest;
 import io.varve.proto.v1.NewRecord;
 import io.varve.proto.v1.PendingState;
@@ -80,6 +83,13 @@ class RestoredClusterTest {
         assertThat(register(next, "int")).isGreaterThan(id);
         assertThat(register(next, "long")).isEqualTo(id);
         awaitPoint(next);
+        await().atMost(LIMIT).untilAsserted(() -> {
+            assertThat(ClusterServiceGrpc.newBlockingStub(next.channel())
+                            .describeProtection(DescribeProtectionRequest.getDefaultInstance()))
+                    .matches(DescribeProtectionResponse::getComplete);
+            assertThat(Scrapes.of(List.of(old)).sum("varve_protection_restore_point_age_seconds"))
+                    .isPositive();
+        });
     }
 
     private static <T> T eventually(Supplier<T> call) {

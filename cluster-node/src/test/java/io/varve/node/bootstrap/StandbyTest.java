@@ -9,6 +9,7 @@ import io.varve.metadata.access.AclEntry;
 import io.varve.proto.v1.AccessRule;
 import io.varve.proto.v1.AddMqttRouteRequest;
 import io.varve.proto.v1.ChangeRulesRequest;
+import io.varve.proto.v1.ClusterServiceGrpc;
 import io.varve.proto.v1.CreateMirrorRequest;
 import io.varve.proto.v1.CreateQueueRequest;
 import io.varve.proto.v1.DeleteGroupsRequest;
@@ -16,6 +17,8 @@ import io.varve.proto.v1.DeleteMirrorRequest;
 import io.varve.proto.v1.DeleteQueuesRequest;
 import io.varve.proto.v1.DemoteTopicsRequest;
 import io.varve.proto.v1.DescribeMirrorsRequest;
+import io.varve.proto.v1.DescribeProtectionRequest;
+import io.varve.proto.v1.DescribeProtectionResponse;
 import io.varve.proto.v1.ListGroupsRequest;
 import io.varve.proto.v1.ListMqttRoutesRequest;
 import io.varve.proto.v1.ListQueuesRequest;
@@ -161,6 +164,18 @@ class StandbyTest {
                         .matches(link -> link.getState().getAgeMs() >= 0
                                 && link.getGroups() == 2
                                 && link.getProblemsCount() == 0));
+        assertThat(mirrors(standby)
+                        .describeMirrors(DescribeMirrorsRequest.getDefaultInstance())
+                        .getSupportsCluster())
+                .isTrue();
+        await().atMost(Duration.ofSeconds(30))
+                .untilAsserted(() -> assertThat(protection(standby)).matches(DescribeProtectionResponse::getComplete));
+        assertThat(protection(source).getSummary()).contains("If it has a standby, ask that cluster");
+    }
+
+    private static DescribeProtectionResponse protection(TestNode node) {
+        return ClusterServiceGrpc.newBlockingStub(node.channel())
+                .describeProtection(DescribeProtectionRequest.getDefaultInstance());
     }
 
     private static void whenLoaded(Runnable call) {

@@ -55,6 +55,8 @@ class ConsoleIT {
             browser.click("Replication").click("Reassignments").sees("No reassignment is in progress");
             browser.press("Transactions").sees("There are no open transactions");
             browser.press("Queues").sees("There are no queues");
+            browser.click("Cluster").click("What would a disaster lose?").sees("BACKUP_DISABLED", "none known");
+            browser.looksRight("protection");
             MirrorPages.check(browser);
             try (Shop shop = new Shop(nodes.client())) {
                 browser.press("Groups").sees("billing", "stable", "audit");

@@ -5,6 +5,7 @@ import io.grpc.ServiceDescriptor;
 import io.varve.broker.Broker;
 import io.varve.broker.admin.BatchLimit;
 import io.varve.broker.data.MemoryBudget;
+import io.varve.broker.diagnostics.ProtectionCheck;
 import io.varve.grpc.call.ServiceBinder;
 import io.varve.metadata.Controller;
 import io.varve.mirror.MirrorLinks;
@@ -13,6 +14,7 @@ import io.varve.mirror.check.LinkCheck;
 import io.varve.mirror.fetch.Fetcher;
 import io.varve.mirror.fetch.ProduceShare;
 import io.varve.mirror.source.KafkaSources;
+import io.varve.mirror.status.LinkGaps;
 import io.varve.mirror.status.MirrorNotices;
 import io.varve.mirror.status.VisibleLinks;
 import io.varve.mirror.task.BrokerTaskPort;
@@ -26,6 +28,7 @@ import io.varve.proto.internal.v1.MirrorProbeServiceGrpc;
 import io.varve.proto.internal.v1.MirrorProgressServiceGrpc;
 import io.varve.proto.internal.v1.MirrorTaskServiceGrpc;
 import io.varve.proto.internal.v1.MirrorVerifyServiceGrpc;
+import io.varve.proto.v1.DescribeMirrorsRequest;
 import io.varve.proto.v1.MirrorServiceGrpc;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -119,6 +122,18 @@ public final class MirrorFeature implements Feature {
     private void serveClients(Broker broker, LinkOperations operations) {
         var visible = new VisibleLinks(operations::describeMirrors);
         broker.diagnostics().add(new MirrorNotices(visible));
+        broker.diagnostics()
+                .protection()
+                .add(() -> node.image().links().values().stream()
+                        .map(link -> ProtectionCheck.orUnknown(
+                                "link " + link.name(),
+                                link.followsCluster(),
+                                () -> operations
+                                        .describeMirrors(DescribeMirrorsRequest.newBuilder()
+                                                .setName(link.name())
+                                                .build())
+                                        .thenApply(described -> LinkGaps.of(described.getLinks(0)))))
+                        .toList());
         node.servePublic(binder(MirrorServiceGrpc.getServiceDescriptor())
                 .async(MirrorServiceGrpc.getDescribeMirrorsMethod(), visible::describeMirrors)
                 .async(MirrorServiceGrpc.getCheckMirrorMethod(), operations::checkMirror)

@@ -63,6 +63,10 @@ public final class BackupFeature implements Feature {
                 .peer(BackupServiceGrpc.getForwardBackupCallMethod(), admin::answer));
         node.metrics().collect(new BackupMetrics(this::status));
         broker = served;
+        served.diagnostics().protection().add(() -> List.of(admin.assess()));
+        var protection = new ProtectionMetrics(node, served.diagnostics().protection());
+        node.metrics().collect(protection);
+        node.every("checking the protection", Duration.ofSeconds(15), protection::refresh);
         served.admin().topics().beforeDeletion((topics, limit) -> backups().beforeDeletion(topics, limit));
         imageChanged();
     }

@@ -21,13 +21,13 @@ import java.util.stream.Stream;
 /** Derives the problems and notices of a link from its description, for every command and page that shows them. */
 public final class LinkHealth {
     /** X16. The alert {@code VarveMirrorCheckpointOld} has the same threshold. */
-    private static final long OLD_CHECKPOINT_MILLIS = Duration.ofMinutes(5).toMillis();
+    static final long OLD_CHECKPOINT_MILLIS = Duration.ofMinutes(5).toMillis();
 
     /** The most topics or errors that are named for one reason. */
     private static final int NAMED = 5;
 
     /** The findings about a topic that leave no record uncopied. */
-    private static final Set<String> HARMLESS = Set.of("CONFIG_REFUSED", "UNKNOWN_TOPIC");
+    static final Set<String> HARMLESS = Set.of("CONFIG_REFUSED", "UNKNOWN_TOPIC");
 
     private static final String OPERATOR = "OPERATOR";
     private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]");

@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.tiering.backup;
 
+import io.varve.broker.diagnostics.ProtectionCheck;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.peer.LeaderRouter;
 import io.varve.broker.security.AuditLog;
 import io.varve.broker.security.Caller;
 import io.varve.broker.security.ClientText;
 import io.varve.metadata.Controller;
+import io.varve.metadata.image.ClusterConfigs;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.machine.FeatureLevels;
 import io.varve.proto.internal.v1.ForwardBackupCallRequest;
 import io.varve.proto.internal.v1.ForwardBackupCallResponse;
+import io.varve.proto.v1.ClusterCopy;
+import io.varve.proto.v1.DescribeProtectionRequest;
 import io.varve.proto.v1.DescribeRestoresRequest;
 import io.varve.proto.v1.DescribeRestoresResponse;
 import io.varve.proto.v1.ListRemotePrefixesRequest;
@@ -108,6 +112,18 @@ public final class BackupAdmin {
         return toController(call.build()).thenApply(ForwardBackupCallResponse::getPurge);
     }
 
+    /** Only an enabled backup, which implies feature level 13, needs the controller. */
+    public CompletableFuture<ClusterCopy> assess() {
+        boolean isEnabled = ClusterConfigs.of(router.image()).isBackupEnabled();
+        var call = ForwardBackupCallRequest.newBuilder().setProtection(DescribeProtectionRequest.getDefaultInstance());
+        return ProtectionCheck.orUnknown(
+                ProtectionCheck.BACKUP,
+                isEnabled,
+                () -> isEnabled
+                        ? toController(call.build()).thenApply(response -> response.getProtection().toBuilder())
+                        : CompletableFuture.completedFuture(BackupGaps.whileDisabled(router.image())));
+    }
+
     private CompletableFuture<ForwardBackupCallResponse> toController(ForwardBackupCallRequest call) {
         requireFeatureLevel(FeatureRange.TIERING);
         return router.callController(call, ForwardBackupCallResponse.class, FORWARD_TIMEOUT, this::answer);
@@ -116,6 +132,11 @@ public final class BackupAdmin {
     /** Answers a call that this or another node has authorized and passed to the active controller. */
     public CompletableFuture<ForwardBackupCallResponse> answer(ForwardBackupCallRequest call) {
         var response = ForwardBackupCallResponse.newBuilder();
+        if (call.hasProtection()) {
+            return backups()
+                    .assess()
+                    .thenApply(copy -> response.setProtection(copy).build());
+        }
         return (call.hasPurge()
                         ? backups().purge(call.getPurge()).thenApply(response::setPurge)
                         : backups().describe(call.getDescribe()).thenApply(response::setDescribe))

@@ -22,6 +22,11 @@ public record BackupSettings(
         long tickMillis,
         long retryMillis,
         long groupTimeoutMillis) {
+    /** The age from which a round is overdue. With a short interval, a failover or a slow start must not look like a stalled backup. */
+    long staleMillis() {
+        return Math.max(60_000, 3 * intervalMillis);
+    }
+
     public static BackupSettings of(Duration interval, Duration deleteDelay) {
         return new BackupSettings(
                 interval.toMillis(), deleteDelay.toMillis(), Duration.ofDays(1).toMillis(), 288, 250, 2000, 30_000);

@@ -8,6 +8,7 @@ import io.varve.metadata.Controller;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.image.TopicImage;
+import io.varve.proto.v1.ClusterCopy;
 import io.varve.proto.v1.DescribeRestoresRequest;
 import io.varve.proto.v1.DescribeRestoresResponse;
 import io.varve.proto.v1.ErrorReason;
@@ -57,6 +58,9 @@ public final class Backups implements AutoCloseable {
      * @param obstacle what holds both points back; empty if nothing does
      * @param cutObstacle why the newest restorable point is not consistent; empty if it is, or if an earlier controller wrote it
      * @param omitted by kind of state, why the newest restorable point lacks it
+     * @param isFailing whether the obstacle is a failure, and not an upload in progress
+     * @param prefixes the uploaded topics of that point; null if an earlier controller wrote it
+     * @param partialQueues the queues of which that point has only a part of the state (Q24)
      */
     public record Protection(
             String writer,
@@ -64,7 +68,10 @@ public final class Backups implements AutoCloseable {
             long consistentMillis,
             String obstacle,
             String cutObstacle,
-            Map<String, String> omitted) {}
+            Map<String, String> omitted,
+            boolean isFailing,
+            @Nullable Set<RemotePrefix> prefixes,
+            Set<String> partialQueues) {}
 
     /** The work of one term as the active controller. */
     private record Duties(Checkpointer checkpointer, Purger purger, Restorer restorer) {}
@@ -134,6 +141,12 @@ public final class Backups implements AutoCloseable {
             requireActiveController(port);
             return CompletableFuture.completedFuture(duties().checkpointer().protection());
         });
+    }
+
+    CompletableFuture<ClusterCopy.Builder> assess() {
+        return protection()
+                .thenApply(points ->
+                        BackupGaps.of(port.image(), points, bucket.loop.nowMillis(), bucket.settings.staleMillis()));
     }
 
     public Status status() {

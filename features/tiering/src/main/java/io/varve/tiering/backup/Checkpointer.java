@@ -36,9 +36,6 @@ final class Checkpointer {
     /** Pruning reads every manifest, so it waits until this fraction of the kept rounds is surplus. */
     private static final int PRUNES_PER_KEPT = 12;
 
-    /** With a short interval, a failover or a slow start must not look like a stalled backup. */
-    private static final long STALE_MILLIS_MIN = 60_000;
-
     private final Bucket bucket;
     private final BackupPort port;
     private final BackupSettings settings;
@@ -77,7 +74,7 @@ final class Checkpointer {
 
     /** Returns a sentence if the checkpoints are overdue, and else an empty string. */
     String warning() {
-        return ageMillis() < Math.max(STALE_MILLIS_MIN, 3 * settings.intervalMillis())
+        return ageMillis() < settings.staleMillis()
                 ? ""
                 : "the backup has had no complete checkpoint for " + ageMillis() / 1000
                         + " s, so its restore point is not advancing" + (problem.isEmpty() ? "" : ": " + problem);

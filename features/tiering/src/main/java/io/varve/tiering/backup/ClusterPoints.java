@@ -27,6 +27,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -51,6 +52,8 @@ final class ClusterPoints {
 
     private String problem = "";
     private String cutProblem = "";
+    private @Nullable Set<RemotePrefix> reachedPrefixes;
+    private Set<String> partialQueues = Set.of();
     private long backoffMillis;
     private long retryMillis = Long.MAX_VALUE;
 
@@ -82,7 +85,10 @@ final class ClusterPoints {
                         .orElse(0L),
                 obstacle,
                 cutProblem,
-                reached.getOmittedMap());
+                reached.getOmittedMap(),
+                !roundProblem.isEmpty() || !problem.isEmpty(),
+                reachedPrefixes,
+                partialQueues);
     }
 
     /** Stores the state that refers to records, which must precede the high watermarks (X16). It never fails, so that the topics get their checkpoints. */
@@ -254,6 +260,8 @@ final class ClusterPoints {
                     .thenCompose(committed -> {
                         problem = "";
                         cutProblem = cut.problem;
+                        reachedPrefixes = cut.prefixes();
+                        partialQueues = cut.partialQueues();
                         if (cutProblem.isEmpty()) {
                             backoffMillis = 0;
                         } else {

@@ -20,6 +20,7 @@ import io.varve.proto.tiering.v1.CheckpointedOffset;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Isolation;
 import io.varve.proto.v1.OffsetQuery;
+import io.varve.queue.state.QueueProgress;
 import io.varve.tiering.core.Manifests;
 import io.varve.transaction.machine.TransactionSettings;
 import java.time.Duration;
@@ -107,6 +108,22 @@ final class Cut {
         checkpoints.forEach((name, checkpoint) -> Bucket.numbers(checkpoint.getPartitions())
                 .forEach(number -> parts.add(new Part(image.topic(name).orElseThrow(), number))));
         parts.sort(Comparator.comparing(part -> !isTrimmed(part.topic))); // Trims wait only briefly.
+    }
+
+    Set<RemotePrefix> prefixes() {
+        return parts.stream()
+                .filter(part -> !TieringConfigs.isCopyDisabled(part.topic))
+                .map(part -> part.topic.remotePrefix())
+                .collect(Collectors.toSet());
+    }
+
+    Set<String> partialQueues() {
+        return checkpoints.values().stream()
+                .flatMap(topic -> topic.getGroupsList().stream())
+                .filter(group -> group.getOffsetsList().stream()
+                        .anyMatch(offset -> new QueueProgress(offset.getProgress()).isPartial()))
+                .map(CheckpointedGroup::getName)
+                .collect(Collectors.toSet());
     }
 
     private static boolean isTrimmed(TopicImage topic) {

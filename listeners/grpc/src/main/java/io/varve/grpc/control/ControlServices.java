@@ -102,6 +102,7 @@ public final class ControlServices implements AutoCloseable {
         ClusterAdmin cluster = broker.admin().cluster();
         return new ServiceBinder(ClusterServiceGrpc.getServiceDescriptor(), replies)
                 .async(ClusterServiceGrpc.getDescribeClusterMethod(), broker.diagnostics()::describeCluster)
+                .async(ClusterServiceGrpc.getDescribeProtectionMethod(), broker.diagnostics()::describeProtection)
                 .async(ClusterServiceGrpc.getExplainMethod(), broker.diagnostics()::explain)
                 .authorized(ClusterServiceGrpc.getDescribeQuorumMethod(), cluster::quorumDescription)
                 .async(ClusterServiceGrpc.getListNodesMethod(), cluster::listNodes)
