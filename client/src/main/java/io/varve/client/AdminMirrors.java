@@ -52,7 +52,7 @@ public interface AdminMirrors {
      * Makes these mirror topics writable, or all if there are none, without losing or repeating a record. It takes at least five seconds.
      * While the source has producers or consumers, the future fails with the reason {@code PROMOTION_BLOCKED}, and nothing is changed.
      *
-     * @param acceptLoss whether to promote although this cluster's retention would delete unread records
+     * @param acceptLoss whether to promote although this cluster's retention would delete unread records, or a retention config or an item of the cluster state was refused
      */
     CompletableFuture<Promotion> promote(String link, List<String> topics, boolean acceptLoss);
 

@@ -2,6 +2,7 @@
 package io.varve.broker.state;
 
 import com.google.common.collect.Lists;
+import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.AclText;
 import io.varve.broker.security.AuditLog;
 import io.varve.metadata.Controller;
@@ -28,6 +29,8 @@ import io.varve.metadata.image.MetadataRecord.RuleRecord;
 import io.varve.metadata.image.MetadataRecord.UserRecord;
 import io.varve.metadata.image.MirrorLink;
 import io.varve.proto.AclWords;
+import io.varve.proto.v1.DescribeCertificatesResponse;
+import io.varve.proto.v1.ErrorReason;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -59,8 +62,16 @@ public final class AccessState extends MetadataKind {
     /** The mode is only compared, and the cluster's secret stays in it. */
     private static final AccessModeRecord ENFORCED = new AccessModeRecord(AccessMode.ENFORCE, SecretBytes.NONE);
 
-    public AccessState(Supplier<MetadataImage> image, Controller controller, AuditLog audit, Executor calls) {
+    private final Supplier<CompletableFuture<DescribeCertificatesResponse>> certificates;
+
+    public AccessState(
+            Supplier<MetadataImage> image,
+            Controller controller,
+            AuditLog audit,
+            Executor calls,
+            Supplier<CompletableFuture<DescribeCertificatesResponse>> certificates) {
         super(image, controller, audit, calls);
+        this.certificates = certificates;
     }
 
     /** Returns the key of an ACL's entry. It is stored, so it never changes. */
@@ -140,12 +151,25 @@ public final class AccessState extends MetadataKind {
         List<Step> denials = new ArrayList<>(acls(change, false));
         change.all(RevocationRecord.class)
                 .filter(revoked -> !change.removes())
-                .forEach(revoked -> denials.add(
-                        new Step(List.of(revoked), () -> controller.change(new RevokeCertificate(revoked.serial())))));
+                .forEach(revoked -> denials.add(new Step(List.of(revoked), () -> revoke(revoked.serial()))));
         return submit(change, change.removes() ? grants : denials) // C4
                 .thenCompose(done -> unlessIncomplete(change, members(change, restricts)))
                 .thenCompose(done -> unlessIncomplete(change, change.removes() ? denials : grants))
                 .thenRun(() -> reportKept(change));
+    }
+
+    /** C5: a revocation is permanent, and two CAs can issue the same serial number. */
+    private CompletableFuture<Void> revoke(String serial) {
+        return certificates.get().thenCompose(used -> {
+            for (var node : used.getNodesList()) {
+                if (node.getSerial().equals(serial)) {
+                    throw new BrokerException(
+                            ErrorReason.ERROR_REASON_POLICY_VIOLATION,
+                            "it would lock out node " + node.getNodeId() + "; give that node a new certificate");
+                }
+            }
+            return controller.change(new RevokeCertificate(serial));
+        });
     }
 
     /** An entry that was refused, or that only a later release understands, may be what restricts the others. */

@@ -33,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 public final class ConfigState extends MetadataKind {
     public static final String NAME = "configs";
 
+    /** Why the configs of a promoted or existing queue are left out. */
+    public static final String KEPT_QUEUE = "the queue belongs to this cluster, and keeps its configs";
+
     /** Besides the defaults of topics. The other cluster configs are temporary, or decide what leaves the cluster. */
     private static final Set<String> COPIED = Set.of(
             ClusterConfigCatalog.NUM_PARTITIONS,
@@ -146,11 +149,19 @@ public final class ConfigState extends MetadataKind {
         boolean isPromoted = change.image().links().values().stream()
                 .anyMatch(link -> link.followsCluster() && link.promotedGroups().contains(queue));
         if (isPromoted || (isRestore && exists)) { // X17, O18
-            throw new BrokerException(
-                    ErrorReason.ERROR_REASON_POLICY_VIOLATION,
-                    "the queue belongs to this cluster, and keeps its configs");
+            throw new BrokerException(ErrorReason.ERROR_REASON_POLICY_VIOLATION, KEPT_QUEUE);
         }
         var command = new AlterGroupConfigs(queue, AlterGroupConfigs.Mode.REPLACE, changes(change, config.values()));
+        if (change.removes()) { // X27: the link deletes an unused queue as a whole.
+            return broker.queues().admin().copies().read(queue).thenCompose(here -> {
+                if (here.hasMembers()
+                        || !here.offsets().isEmpty()
+                        || !here.problem().isEmpty()) {
+                    throw new BrokerException(ErrorReason.ERROR_REASON_POLICY_VIOLATION, "the queue has state here");
+                }
+                return controller.alterGroupConfigs(command);
+            });
+        }
         return exists
                 ? controller.alterGroupConfigs(command)
                 : broker.groups()

@@ -4,12 +4,15 @@ package io.varve.broker.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestImage;
 import io.varve.broker.security.AuditLog;
+import io.varve.broker.security.Origin;
 import io.varve.broker.security.Passwords;
 import io.varve.metadata.Controller;
 import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.access.AclEntry;
+import io.varve.metadata.access.ScramMechanism;
 import io.varve.metadata.access.SecretBytes;
 import io.varve.metadata.access.UserImage;
 import io.varve.metadata.image.EntityType;
@@ -21,8 +24,11 @@ import io.varve.metadata.image.MetadataRecord.RevocationRecord;
 import io.varve.metadata.image.MetadataRecord.RuleRecord;
 import io.varve.metadata.image.MetadataRecord.UserRecord;
 import io.varve.proto.state.v1.StateEntry;
+import io.varve.proto.v1.DescribeCertificatesResponse;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
+import io.varve.transport.ScramClient;
+import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,6 +38,8 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class AccessStateTest {
     static final MetadataRecord LINK = new MetadataRecord.LinkRecord(
@@ -46,6 +54,7 @@ class AccessStateTest {
     private final TestImage source = new TestImage().nodes(1);
     private final TestImage target = new TestImage().nodes(1).plus(LINK);
     private final List<String> audit = new ArrayList<>();
+    private final DescribeCertificatesResponse.Builder certificates = DescribeCertificatesResponse.newBuilder();
     private final StateKind imported = kind(target);
 
     private StateKind kind(TestImage image) {
@@ -54,7 +63,8 @@ class AccessStateTest {
                 new Controller(
                         command -> CompletableFuture.completedFuture(image.apply(command)), image, UUID::randomUUID),
                 new AuditLog(audit::add),
-                Runnable::run);
+                Runnable::run,
+                () -> CompletableFuture.completedFuture(certificates.build()));
     }
 
     private List<StateEntry> read(TestImage image) {
@@ -121,6 +131,41 @@ class AccessStateTest {
         assertThat(imported.put(read(source), "east").join()).containsOnlyKeys("user admin");
         assertThat(imported.remove(read(target)).join()).containsOnlyKeys("user admin");
         assertThat(target.get().security().users().values()).containsExactly(admin.user());
+    }
+
+    @Test
+    void shouldNotRevokeTheCertificateOfANodeAndGrantNothingUntilItIsReplaced() {
+        source.plus(new RevocationRecord("1")).plus(new RevocationRecord("2")).plus(acl("User:ann", "a", true));
+        var node = certificates.addNodesBuilder().setNodeId(3).setSerial("1");
+
+        assertThat(imported.put(read(source), "").join().get("revoked certificate 1"))
+                .contains("node 3");
+        assertThat(read(target)).map(StateEntry::getKey).containsExactly("revoked certificate 2");
+
+        node.setSerial("5");
+        assertThat(imported.put(read(source), "").join()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldAcceptAnOldPasswordOverScram(ScramMechanism mechanism) {
+        source.plus(user("ann", false, "old"));
+        try (var node = new TestBroker()) {
+            kind(node.image).put(read(source), "").join();
+            var server = node.broker
+                    .authentication()
+                    .scram(mechanism, new Origin("public", InetAddress.getLoopbackAddress()));
+            var client = new ScramClient("ann", "nonce");
+
+            byte[] challenge = server.next(client.firstMessage().getBytes(StandardCharsets.UTF_8))
+                    .join()
+                    .message();
+            String proof = client.finalMessage(mechanism.word(), new String(challenge, StandardCharsets.UTF_8), "old");
+            var last = server.next(proof.getBytes(StandardCharsets.UTF_8)).join();
+
+            assertThat(last.caller()).isNotNull();
+            assertThat(client.isProof(last.message())).isTrue();
+        }
     }
 
     @Test

@@ -29,7 +29,8 @@ class ClusterStateTest {
             image,
             new Controller(command -> CompletableFuture.completedFuture(image.apply(command)), image, UUID::randomUUID),
             new AuditLog(),
-            Runnable::run);
+            Runnable::run,
+            CompletableFuture::new);
     private final StatePage page = state(KEY).export(kind, ByteString.EMPTY).join();
 
     private static ClusterState state(String file) {

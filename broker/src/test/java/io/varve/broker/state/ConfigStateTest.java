@@ -62,6 +62,7 @@ class ConfigStateTest {
 
         assertThat(kind(target).put(read(source), "").join()).isEmpty();
         assertThat(read(target)).hasSize(6).isEqualTo(read(source));
+        target.withGroups().withQueues();
         assertThat(kind(target).remove(read(target)).join()).isEmpty();
         assertThat(read(target)).isEmpty();
     }

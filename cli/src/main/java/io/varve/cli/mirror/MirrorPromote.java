@@ -64,7 +64,7 @@ final class MirrorPromote extends LinkCommand {
     @Option(
             names = "--accept-loss",
             description =
-                    "Promote although this cluster's retention would delete unread records, or a retention config was refused.")
+                    "Promote although this cluster's retention would delete unread records, or a retention config or an item of the cluster state was refused.")
     private boolean acceptLoss;
 
     @Override

@@ -2,10 +2,12 @@
 package io.varve.node.feature.state;
 
 import io.varve.broker.Broker;
+import io.varve.broker.security.Caller;
 import io.varve.broker.state.AccessState;
 import io.varve.broker.state.ConfigState;
 import io.varve.node.feature.Feature;
 import io.varve.node.feature.FeatureContext;
+import io.varve.proto.v1.DescribeCertificatesRequest;
 
 /** Offers users, ACLs and configs to backups and links. */
 public record StateFeature(FeatureContext node) implements Feature {
@@ -17,7 +19,14 @@ public record StateFeature(FeatureContext node) implements Feature {
     @Override
     public void serve(Broker broker) {
         node.state().add(new ConfigState(broker, node.controller(), node.audit(), node.calls()));
-        node.state().add(new AccessState(node::image, node.controller(), node.audit(), node.calls()));
+        var request = DescribeCertificatesRequest.getDefaultInstance();
+        node.state()
+                .add(new AccessState(
+                        node::image,
+                        node.controller(),
+                        node.audit(),
+                        node.calls(),
+                        () -> broker.admin().security().describeCertificates(Caller.cluster(), request)));
     }
 
     @Override

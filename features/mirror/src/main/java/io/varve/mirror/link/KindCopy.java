@@ -2,6 +2,8 @@
 package io.varve.mirror.link;
 
 import com.google.protobuf.ByteString;
+import io.varve.broker.state.AccessState;
+import io.varve.broker.state.ConfigState;
 import io.varve.broker.state.SchemaIds;
 import io.varve.broker.state.StateKind;
 import io.varve.broker.state.StateKind.Stage;
@@ -31,6 +33,9 @@ final class KindCopy {
 
     /** The limit for the entries and pages of one kind, whose hashes take 8 bytes each. */
     private static final int MAX_KEYS = 2_000_000;
+
+    /** The reasons for leaving an entry out that are no loss. */
+    private static final Set<String> KEPT = Set.of(AccessState.KEPT_SUPER_USER, ConfigState.KEPT_QUEUE);
 
     enum Mode {
         REGULAR,
@@ -126,7 +131,6 @@ final class KindCopy {
     }
 
     private CompletableFuture<Void> putIfDifferent(StatePage page, StatePage here) {
-
         here.getEntriesList().forEach(entry -> values.put(entry.getKey(), entry.getValue()));
         if (mode == Mode.COMPARE) {
             page.getEntriesList().stream()
@@ -172,12 +176,9 @@ final class KindCopy {
     }
 
     private void omit(String key, String why) {
-        lacksDeny |= key.startsWith("acl deny ");
-        missing.add(
-                values.containsKey(key) ? "STATE_DIFFERS" : "STATE_SKIPPED",
-                subject(),
-                key + " is not copied: " + why,
-                "");
+        lacksDeny |= key.startsWith("acl deny ") || key.startsWith("role ");
+        boolean isKept = mode == Mode.COMPARE ? values.containsKey(key) : KEPT.contains(why);
+        missing.add(isKept ? "STATE_DIFFERS" : "STATE_SKIPPED", subject(), key + " is not copied: " + why, "");
     }
 
     private CompletableFuture<Void> prune(StatePage here, long[] there) {
@@ -188,10 +189,8 @@ final class KindCopy {
             }
             if (!isCopied(entry)) {
                 leftovers.add(Provenance.onlyHere(subject(), entry.getKey()));
-            } else if (mode == Mode.COMPARE
-                    || (lacksDeny
-                            && !entry.getKey()
-                                    .startsWith("acl allow "))) { // X27: the missing DENY may replace this entry.
+            } else if (mode == Mode.COMPARE || (lacksDeny && !entry.getKey().matches("(acl allow|user) .*"))) {
+                // X27: a missing DENY, or a missing member of a role that has one, may replace this entry.
                 leftovers.add(Provenance.removed(subject(), entry.getKey(), ""));
             } else {
                 gone.add(entry);

@@ -30,9 +30,6 @@ import java.util.function.ToLongFunction;
 
 /** Describes a link from the metadata. Lags and end offsets are -1, because only the partitions' leaders know them. */
 public final class LinkDescriptions {
-    /** The warning of a forced promotion about a topic whose last known lag means nothing. */
-    public static final String LAG_UNKNOWN = "LAG_UNKNOWN";
-
     private static final long UNKNOWN = -1;
 
     private LinkDescriptions() {}

@@ -246,6 +246,11 @@ final class PlannedPromotion {
         if (request.getAcceptLoss()) {
             return Run.done();
         }
+        for (MirrorFinding one : promotions.stateWarnings()) {
+            if (one.getReason().equals("STATE_SKIPPED")) {
+                throw refusal(one.getMessage(), "remove the cause, or add --accept-loss");
+            }
+        }
         for (String topic : round.topics().keySet()) {
             String refused = round.sync().refusedRetention.get(topic);
             if (refused != null) {

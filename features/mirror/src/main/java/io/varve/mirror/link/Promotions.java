@@ -174,7 +174,7 @@ record Promotions(TaskState state, PromoteMirrorRequest request) {
                     .map(pause -> OTHER_LOG.contains(pause.reason()))
                     .orElseGet(() -> state.synced != null && state.synced.suspects.contains(topic.id()))) {
                 warnings.add(Findings.of(
-                        LinkDescriptions.LAG_UNKNOWN,
+                        "LAG_UNKNOWN",
                         "topic=" + topic.name(),
                         "topic " + topic.name()
                                 + " is no longer a copy of the source's topic of that name, so any number of records may be missing",

@@ -66,15 +66,14 @@ final class StateCopy {
 
     /** Copies or compares all kinds, without pauses. */
     CompletableFuture<Void> all(Run run, Mode mode) {
-
         return copy(run, Stage.BEFORE_TOPICS, mode).thenCompose(done -> copy(run, Stage.AFTER_RECORDS, mode));
     }
 
     private CompletableFuture<Void> copy(Run run, Stage stage, Mode mode) {
         MirrorLink link = task.link();
-        if (!link.followsCluster()) {
+        if (!link.followsCluster()) { // X28
             return Run.done();
-        } // X28
+        }
         ClusterState local = task.port().state();
         var pass = new Pass(run.loop.nowMillis(), new ArrayList<>(), new ArrayList<>());
         return run.source("read the source's state", task.source().state(StateExports.KINDS, ByteString.EMPTY))

@@ -56,8 +56,8 @@ final class TaskState {
     /** X26: makes the last copy of the cluster state before a planned promotion, with its removals. */
     CompletableFuture<Void> finalCopy(Run run) {
         return cluster.copySchemaFloor(run)
-                .thenCompose(done -> cluster.all(run, KindCopy.Mode.FINAL))
-                .thenCompose(done -> task.link().prunes() ? findLeftovers(run) : Run.done());
+                .thenCompose(done -> task.link().prunes() ? findLeftovers(run) : Run.done())
+                .thenCompose(done -> cluster.all(run, KindCopy.Mode.FINAL));
     }
 
     /** Compares the groups, the ACLs and the cluster state with the source's, and changes nothing. */
@@ -111,7 +111,7 @@ final class TaskState {
         cluster.describe(link, description.addAllLeftovers(leftovers), nowMillis);
         if (leftoversJob.failure() != null) {
             description.addLeftovers(Findings.of(
-                    "NOT_COMPARED", "state=groups", "this list may be out of date:  " + leftoversJob.blocker(), ""));
+                    "NOT_COMPARED", "state=groups", "this list may be out of date: " + leftoversJob.blocker(), ""));
         }
         if (sync != null) {
             description.addAllNotCopied(sync.unselected.toList());

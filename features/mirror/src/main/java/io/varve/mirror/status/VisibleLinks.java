@@ -37,7 +37,8 @@ public final class VisibleLinks {
     CompletableFuture<DescribeMirrorsResponse> describe(Caller caller, DescribeMirrorsRequest request) {
         return unfiltered
                 .apply(request)
-                .thenApply(all -> DescribeMirrorsResponse.newBuilder()
+                .thenApply(all -> all.toBuilder()
+                        .clearLinks()
                         .addAllLinks(all.getLinksList().stream()
                                 .map(link -> visible(caller, link))
                                 .toList())

@@ -16,7 +16,6 @@ import io.varve.proto.v1.DemoteTopicsRequest;
 import io.varve.proto.v1.DemoteTopicsResponse;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.MirrorDescription;
-import io.varve.proto.v1.MirrorFinding;
 import io.varve.proto.v1.MirrorTopicDescription;
 import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.PromoteMirrorRequest;
@@ -25,7 +24,6 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -60,17 +58,11 @@ record ModeChanges(TaskCalls calls) {
     static PromoteMirrorResponse withLag(PromoteMirrorResponse response, MirrorDescription before) {
         Map<String, MirrorTopicDescription> known = before.getTopicsList().stream()
                 .collect(Collectors.toMap(MirrorTopicDescription::getName, Function.identity()));
-        Set<String> unknown = response.getWarningsList().stream()
-                .filter(one -> one.getReason().equals(LinkDescriptions.LAG_UNKNOWN))
-                .map(MirrorFinding::getSubject)
-                .collect(Collectors.toSet());
         PromoteMirrorResponse.Builder all = response.toBuilder();
         for (MirrorTopicDescription.Builder topic : all.getTopicsBuilderList()) {
             MirrorTopicDescription last = known.getOrDefault(topic.getName(), topic.build());
-            if (!last.getPauseReason().isEmpty()
-                    || !before.getPauseReason().isEmpty()
-                    || unknown.contains("topic=" + topic.getName())) {
-                continue; // The leaders' figures are from before a pause, or about another log.
+            if (!last.getPauseReason().isEmpty() || !before.getPauseReason().isEmpty()) {
+                continue; // The leaders' figures are from before the pause.
             }
             topic.setLag(last.getLag()).setCopied(last.getCopied()).setSkippedOffsets(last.getSkippedOffsets());
             for (int i = 0; i < Math.min(topic.getPartitionsCount(), last.getPartitionsCount()); i++) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.varve.broker.state.AccessState;
 import io.varve.broker.state.BackupKey;
 import io.varve.broker.state.ClusterState;
 import io.varve.broker.state.SchemaIds;
@@ -23,6 +24,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** X26 to X28. */
@@ -79,9 +81,17 @@ class ClusterLinkTest {
 
         @Override
         public CompletableFuture<Map<String, String>> put(List<StateEntry> entries, String link) {
-            entries.forEach(entry -> items.put(entry.getKey(), link));
-            return CompletableFuture.completedFuture(
-                    items.remove("acl deny refused") == null ? Map.of() : Map.of("acl deny refused", "it is invalid"));
+            Map<String, String> leftOut = new TreeMap<>();
+            for (StateEntry entry : entries) {
+                if (entry.getKey().endsWith("refused")) {
+                    leftOut.put(entry.getKey(), "it is invalid");
+                } else if (entry.getKey().equals("user admin")) {
+                    leftOut.put(entry.getKey(), AccessState.KEPT_SUPER_USER);
+                } else {
+                    items.put(entry.getKey(), link);
+                }
+            }
+            return CompletableFuture.completedFuture(leftOut);
         }
 
         @Override
@@ -153,10 +163,25 @@ class ClusterLinkTest {
         assertThat(world.problems()).containsExactly("MIRROR_STATE_NOT_COPIED");
     }
 
-    @Test
-    void shouldKeepADenyWhoseReplacementWasLeftOut() {
-        follow("acl allow a", "acl deny a");
-        setSource("acl deny refused");
+    @ParameterizedTest
+    @CsvSource({"user refused,false,false", "user refused,true,true", "user admin,false,true"})
+    void shouldPromoteWithoutAnEntryOnlyIfThatIsNoLossOrIsAccepted(String key, boolean acceptLoss, boolean promotes) {
+        follow(key);
+        var promotion = world.core.promote(
+                PromoteMirrorRequest.newBuilder().setAcceptLoss(acceptLoss).build(), 60_000);
+        world.run(6);
+        assertThat(promotion).isDone();
+        assertThat(world.link().followsCluster()).isNotEqualTo(promotes);
+        if (!promotes) {
+            assertThatThrownBy(promotion::join).hasMessageContaining("user refused is not copied: it is invalid");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"acl deny refused", "role guests member refused"})
+    void shouldKeepADenyWhoseReplacementWasLeftOut(String replacement) {
+        follow("acl allow a", "acl deny a", "user ann");
+        setSource(replacement);
         world.run(11);
         assertThat(users.items()).containsOnlyKeys("acl deny a");
     }

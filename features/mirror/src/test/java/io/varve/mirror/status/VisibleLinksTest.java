@@ -91,6 +91,15 @@ class VisibleLinksTest {
         assertThat(lags()).containsExactly(4L, -1L);
     }
 
+    @Test
+    void shouldTellThatTheClusterSupportsWholeClusterLinks() {
+        var all = DescribeMirrorsResponse.newBuilder().setSupportsCluster(true).build();
+        described = () -> CompletableFuture.completedFuture(all);
+
+        assertThat(links.describeMirrors(Caller.cluster(), DescribeMirrorsRequest.getDefaultInstance()))
+                .isCompletedWithValue(all);
+    }
+
     private List<Long> lags() {
         var all = links.describe(Caller.cluster(), DescribeMirrorsRequest.getDefaultInstance())
                 .join();

@@ -212,15 +212,15 @@ class LinkOperationsTest {
     void shouldNotReportTheOldLagOfARecreatedTopic() {
         var response = PromoteMirrorResponse.newBuilder();
         var before = MirrorDescription.newBuilder();
-        for (String name : List.of("paused", "suspected", "following")) {
+        for (String name : List.of("paused", "following")) {
             response.addTopicsBuilder().setName(name).setLag(-1);
             before.addTopicsBuilder().setName(name).setLag(0);
         }
         before.getTopicsBuilder(0).setPauseReason("SOURCE_RECREATED");
-        response.addWarningsBuilder().setReason("LAG_UNKNOWN").setSubject("topic=suspected");
+
         assertThat(ModeChanges.withLag(response.build(), before.build()).getTopicsList())
                 .map(topic -> topic.getLag())
-                .containsExactly(-1L, -1L, 0L);
+                .containsExactly(-1L, 0L);
     }
 
     @Test

@@ -254,6 +254,9 @@ final class PartitionCopy {
     void restart(SourceFailure failure) {
         restart(failure.message());
         sourceFailure = failure;
+        if (failure.reason() == SourceFailure.Reason.UNKNOWN_TOPIC) { // X14: the last end may be of another log.
+            progress.sourceEndOffset = CopyProgress.UNKNOWN;
+        }
     }
 
     /** Ends the attempt. The next begins after a delay that grows with consecutive failures. */

@@ -344,6 +344,14 @@ class FetchCoreTest {
     }
 
     @Test
+    void shouldForgetTheSourcesEndWhenItsTopicIsRecreated() {
+        copy("a", "b");
+        world.outage(500, () -> orders.sourceId = new UUID(9, 9));
+
+        assertThat(orders.progress().getSourceEndOffset()).isEqualTo(-1);
+    }
+
+    @Test
     void shouldPauseACompactedTopicThatMayHaveMissedTombstonesUntilLossIsAccepted() {
         Topic table = world.topic("table", COMPACTED);
         table.source.write("a");
