@@ -98,12 +98,18 @@ public final class QueueSession {
     /**
      * Takes records of a partition from now on. Idempotent. While the partition's state is being loaded, it gives nothing.
      *
-     * @throws BrokerException if the queue or the topic is denied, the partition is unknown or internal, or this node does not lead it
+     * @throws BrokerException if the queue or the topic is denied, the partition is unknown, internal or being restored, or this node does not lead it
      */
     public void attach(UUID topicId, int partition) {
         QueuePartition key = new QueuePartition(queue, topicId, partition);
         Object security = node.image.get().security();
-        node.leaderEpoch(authorize(key), partition);
+        TopicImage topic = authorize(key);
+        if (topic.isRestoring()) { // Q24: the finished records are known only at the end. Clients retry this error.
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER,
+                    "topic " + topic.name() + " is being restored, so its queues deliver nothing until that is done");
+        }
+        node.leaderEpoch(topic, partition);
         node.loop.post(() -> {
             worker.attach(key);
             if (node.image.get().security() != security) { // The node may have rechecked before this event.

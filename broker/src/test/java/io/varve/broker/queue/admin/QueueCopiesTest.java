@@ -8,13 +8,18 @@ import static io.varve.broker.queue.admin.AdminFixture.acknowledge;
 import static io.varve.broker.queue.admin.AdminFixture.root;
 import static io.varve.broker.queue.admin.AdminFixture.take;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.broker.checkpoint.GroupOffsets;
 import io.varve.broker.checkpoint.NamedPartition;
 import io.varve.broker.checkpoint.OffsetCheckpoint;
 import io.varve.broker.checkpoint.OffsetCheckpoint.Plan;
+import io.varve.broker.error.BrokerException;
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.queue.QueueSession;
+import io.varve.metadata.image.MetadataRecord.TopicRemoteRecord;
+import io.varve.metadata.image.RemotePrefix;
+import io.varve.metadata.image.TopicRestore;
 import io.varve.proto.v1.AlterQueueRequest;
 import io.varve.proto.v1.AppendRequest;
 import io.varve.proto.v1.NewRecord;
@@ -24,6 +29,8 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -116,6 +123,23 @@ class QueueCopiesTest {
 
         assertThat(copy(read(east).within(0), west, 1_002)).contains("only a part of its state");
         assertThat(take(west.worker(), 2)).containsExactly(0L, 1L);
+    }
+
+    @Test
+    void shouldKeepWorkersWaitingUntilTheRestoreIsDone() {
+        restore(TopicRestore.Phase.LOADING);
+        assertThatThrownBy(west::worker)
+                .hasMessageContaining("is being restored")
+                .matches(refusal -> BrokerException.errorOf(refusal).getRetriable());
+        assertThat(copy(read(east), west, 1_002)).isEmpty();
+
+        restore(TopicRestore.Phase.DONE);
+        assertThat(take(west.worker(), 2)).containsExactly(0L, 1_001L);
+    }
+
+    private void restore(TopicRestore.Phase phase) {
+        var restore = new TopicRestore(new RemotePrefix(new UUID(4, 4), 0), phase);
+        west.node.image.plus(new TopicRemoteRecord(new RemotePrefix(TestDataPlane.TOPIC, 0), Optional.of(restore)));
     }
 
     @Test

@@ -137,13 +137,19 @@ final class Cut {
     /** Never fails, but sets {@link #problem}. */
     CompletableFuture<Void> read(long holdId) {
         SortedMap<String, Checkpoint.Builder> cut = new TreeMap<>();
+        // Q13: a redrive's offset must not be newer than its queue's state, or redriven records are lost.
+        Set<String> redrives = checkpoints.values().stream()
+                .flatMap(round -> round.getGroupsList().stream())
+                .filter(CheckpointedGroup::getQueue)
+                .map(queue -> queue.getName() + ".redrive")
+                .collect(Collectors.toSet());
         checkpoints.forEach((name, round) -> cut.put(
                 name,
                 round.clone()
                         .clearHighWatermarks()
                         .clearGroups()
                         .addAllGroups(round.getGroupsList().stream()
-                                .filter(CheckpointedGroup::getQueue)
+                                .filter(group -> group.getQueue() || redrives.contains(group.getName()))
                                 .toList())
                         .setKept(isKept(image.topic(name).orElseThrow()))));
         Function<Part, Checkpoint.Builder> of = part -> Objects.requireNonNull(cut.get(part.topic.name()));
@@ -156,7 +162,9 @@ final class Cut {
                 .thenCompose(done -> whileHeld(
                         holdId,
                         () -> bucket.onLoop(port.readConsumerGroups(Set.copyOf(cut.keySet())))
-                                .thenAccept(groups -> groups.forEach(group -> Checkpointer.add(group, cut)))
+                                .thenAccept(groups -> groups.stream()
+                                        .filter(group -> !redrives.contains(group.group()))
+                                        .forEach(group -> Checkpointer.add(group, cut)))
                                 .thenCompose(read -> offsets(
                                         parts,
                                         query -> query.setEnd(true).setIsolation(Isolation.ISOLATION_READ_COMMITTED),

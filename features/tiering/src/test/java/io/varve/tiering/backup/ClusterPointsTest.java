@@ -5,6 +5,8 @@ import static io.varve.tiering.backup.BackupWorld.INTERVAL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.varve.broker.checkpoint.GroupOffsets;
+import io.varve.broker.checkpoint.NamedPartition;
 import io.varve.broker.state.SchemaIds;
 import io.varve.broker.state.StateKind;
 import io.varve.metadata.NewTopicSpec;
@@ -25,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
@@ -99,6 +102,26 @@ class ClusterPointsTest {
                 .alterConfigs("scratch", new TreeMap<>(Map.of(TieringConfigs.ENABLE, Optional.empty())), false)
                 .join();
         assertThat(world.topic("scratch").isTiered()).isTrue();
+    }
+
+    @Test
+    void shouldNotSaveTheProgressOfARedriveThatTheSavedQueueLacks() { // Q13
+        RemotePrefix orders = uploaded("orders");
+        List<String> names = List.of("jobs", "jobs.redrive", "other.redrive");
+        LongConsumer commit = offset -> names.forEach(name -> {
+            var offsets = new TreeMap<>(Map.of(new NamedPartition("orders", 0), new GroupOffsets.Offset(offset, "")));
+            world.groups.put(name, new GroupOffsets(name, name.equals("jobs"), false, offsets, new TreeMap<>(), ""));
+        });
+        commit.accept(1);
+        world.duringCut = () -> commit.accept(2);
+        world.pass(500);
+
+        String directory = Keys.checkpoints(Keys.topic(orders));
+        Checkpoint saved = world.await(
+                world.bucket().checkpoint(directory + world.keys(directory).get(0)));
+        assertThat(saved.getGroupsList())
+                .extracting(group -> group.getName() + " " + group.getOffsets(0).getOffset())
+                .containsExactlyInAnyOrder("jobs 1", "jobs.redrive 1", "other.redrive 2");
     }
 
     @Test
