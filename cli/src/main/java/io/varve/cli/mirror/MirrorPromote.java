@@ -104,7 +104,9 @@ final class MirrorPromote extends LinkCommand {
                 return declined();
             }
         } else if (acceptLoss
-                && !confirmation.given(console(), "After this promotion, retention may delete unread records.")) {
+                && !confirmation.given(
+                        console(),
+                        "After this promotion, retention may delete unread records, and state that was not copied stays missing.")) {
             return declined();
         }
         PromoteMirrorResponse promoted;

@@ -45,7 +45,7 @@ final class RemoteRelease extends ReportCommand {
                 .map(TopicListing::getName)
                 .toList();
         List<String> held = new ArrayList<>();
-        Table table = new Table("TOPIC", "RETENTION.MS", "RETENTION.BYTES");
+        Table table = new Table("TOPIC", "CLEANUP.POLICY", "RETENTION.MS", "RETENTION.BYTES");
         for (int from = 0; from < names.size(); from += TOPICS_PER_CALL) {
             var request = DescribeTopicConfigsRequest.newBuilder()
                     .addAllTopics(names.subList(from, Math.min(names.size(), from + TOPICS_PER_CALL)));
@@ -57,6 +57,7 @@ final class RemoteRelease extends ReportCommand {
                     held.add(topic.getTopic());
                     table.row(
                             topic.getTopic(),
+                            configs.getOrDefault("cleanup.policy", "-"),
                             configs.getOrDefault("retention.ms", "-"),
                             configs.getOrDefault("retention.bytes", "-"));
                 }

@@ -9,7 +9,7 @@ import io.varve.proto.v1.SchemaRegistryDescription;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Neither a link nor a restore copies {@code schema.registry} (R1), so an operator must adopt the copied topic. Stateless. */
+/** An operator must adopt a copied topic of schemas (R1), unless the whole cluster was copied (R13). Stateless. */
 public final class AdoptionNote {
     /** A failover must not wait for the registry. */
     private static final long TIMEOUT_SECONDS = 2;
@@ -30,7 +30,7 @@ public final class AdoptionNote {
                 && !(registry.getOwned() && registry.getTopic().equals(topic))) {
             calls.console()
                     .note("topic " + topic
-                            + " holds schemas; before this cluster's registry can take them over, you must run varve schema adopt "
+                            + " holds schemas; unless it was copied with --cluster, this cluster's registry takes them over only when you run varve schema adopt "
                             + topic);
         }
     }
