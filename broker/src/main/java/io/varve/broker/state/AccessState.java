@@ -53,6 +53,9 @@ public final class AccessState extends MetadataKind {
     /** Why a super user is left out (C5), which needs no action. */
     public static final String KEPT_SUPER_USER = "it is a super user of this cluster, and keeps its password";
 
+    public static final String NOT_ENFORCED =
+            "the source enforces ACLs and this cluster does not; run `varve acl mode enforce`";
+
     /** A command with this many of the longest ACLs or members fits in a Raft entry. */
     private static final int PER_COMMAND = 250;
 
@@ -190,10 +193,7 @@ public final class AccessState extends MetadataKind {
             } else if (change.removes() && (record instanceof RevocationRecord || record.equals(ENFORCED))) {
                 omit(change, record, "a copy never undoes it");
             } else if (record.equals(ENFORCED)) {
-                omit(
-                        change,
-                        record,
-                        "the source enforces ACLs and this cluster does not; run `varve acl mode enforce`");
+                omit(change, record, NOT_ENFORCED);
             }
         }
     }

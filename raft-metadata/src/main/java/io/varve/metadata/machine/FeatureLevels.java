@@ -95,11 +95,6 @@ public final class FeatureLevels {
         return below(image, FeatureRange.MIRRORING);
     }
 
-    /** Returns why the cluster cannot use a remote store yet; empty if it can. */
-    public static Optional<MetadataError> tieringRefusal(MetadataImage image) {
-        return below(image, FeatureRange.TIERING);
-    }
-
     /** Returns why the cluster cannot serve MQTT yet; empty if it can. */
     public static Optional<MetadataError> mqttRefusal(MetadataImage image) {
         return below(image, FeatureRange.MQTT);

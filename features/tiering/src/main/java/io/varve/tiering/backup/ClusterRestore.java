@@ -229,7 +229,9 @@ record ClusterRestore(Bucket bucket, BackupPort port, RestoreNotes notes, boolea
                     new TreeMap<>(omitted)
                             .forEach((key, why) ->
                                     notes.add(key + " is left out: " + why, !why.equals(AccessState.KEPT_SUPER_USER)));
-                    return true;
+                    // C4: access stays pending if another attempt could import more.
+                    var neverImported = List.of(AccessState.KEPT_SUPER_USER, AccessState.NOT_ENFORCED);
+                    return !kind.name().equals(AccessState.NAME) || neverImported.containsAll(omitted.values());
                 })
                 .exceptionallyCompose(failure -> {
                     if (bucket.nowMillis() < deadlineMillis && !bucket.isClosed()) {

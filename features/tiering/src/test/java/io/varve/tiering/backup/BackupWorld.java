@@ -458,6 +458,12 @@ final class BackupWorld implements BackupPort, Loop {
                 .toList());
     }
 
+    @Override
+    public CompletableFuture<Void> releaseDefaultMqttTopic() {
+        delete("mqtt");
+        return Bucket.done();
+    }
+
     void enableBackup() {
         controller
                 .alterEntityConfigs(new CommandBody.AlterEntityConfigs(

@@ -14,6 +14,7 @@ import io.varve.broker.state.ClusterState;
 import io.varve.broker.state.RestoreMarker;
 import io.varve.broker.state.SchemaIds;
 import io.varve.broker.state.StateKind;
+import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.image.ClusterConfigs;
 import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.topic.TieringConfigs;
@@ -27,6 +28,7 @@ import io.varve.proto.v1.RestoreNote;
 import io.varve.proto.v1.RestoreSource;
 import io.varve.proto.v1.RestoreTopicsRequest;
 import io.varve.proto.v1.RestoreTopicsResponse;
+import io.varve.tiering.core.Manifests;
 import io.varve.tiering.format.Keys;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -49,6 +51,7 @@ class ClusterRestoreTest {
     private final BackupWorld old = withKey(new BackupWorld(1), KEY);
     private int version = 1;
     private int failures;
+    private String refusal = AccessState.KEPT_SUPER_USER;
 
     /** Exports the current version, in two pages if it is bulk. */
     private final class Kind implements StateKind {
@@ -94,8 +97,7 @@ class ClusterRestoreTest {
                 throw new BrokerException(ErrorReason.ERROR_REASON_COORDINATOR_NOT_AVAILABLE, "it is loading");
             }
             imported.add(name + entries.get(0).getValue().toStringUtf8());
-            return CompletableFuture.completedFuture(
-                    isSealed() ? Map.of("user admin", AccessState.KEPT_SUPER_USER) : Map.of());
+            return CompletableFuture.completedFuture(isSealed() ? Map.of("user admin", refusal) : Map.of());
         }
 
         @Override
@@ -238,6 +240,99 @@ class ClusterRestoreTest {
 
         assertThat(restore(next, "")).isEmpty();
         assertThat(imported).containsExactly("sessions1", "sessions1");
+    }
+
+    @Test
+    void shouldImportWithheldUsersWhenTheCommandIsRepeated() { // C4
+        BackupWorld next = withKey(old.successor(), KEY);
+        refusal = "a revocation was refused";
+        assertThat(restore(next, "")).singleElement().asString().contains(refusal);
+        refusal = AccessState.NOT_ENFORCED;
+        imported.clear();
+
+        assertThat(restore(next, "")).hasSize(1);
+        assertThat(restore(next, "")).isEmpty();
+        assertThat(imported).containsExactly("access1");
+    }
+
+    @Test
+    void shouldLeaveOutADamagedTopicOnlyWithForce() {
+        RemotePrefix broken = old.create("broken", 1);
+        old.upload(broken, 0, 1);
+        old.pass(INTERVAL);
+        BackupWorld next = withKey(old.successor(), KEY);
+        next.store.objects().put(Keys.manifest(Bucket.directory(broken, 0)), new byte[40]);
+        assertRefused(ErrorReason.ERROR_REASON_REMOTE_OBJECT_DAMAGED, broken.toString(), () -> restore(next, ""));
+        assertThat(next.image().topic("orders")).isEmpty();
+
+        assertThat(next.restore(cluster("").setForce(true)).getNotesList())
+                .asString()
+                .contains("topic broken is left out");
+        assertThat(next.topic("orders").mode().isWritable()).isTrue();
+        assertThat(next.image().topic("broken")).isEmpty();
+    }
+
+    @Test
+    void shouldRestoreThePointsTopicAlthoughItWasDeletedAndCreatedAgain() {
+        RemotePrefix first = old.topic("orders").remotePrefix();
+        old.delete("orders");
+        RemotePrefix second = old.create("orders", 1);
+        old.pass(INTERVAL); // Its uploads do not reach this point.
+        BackupWorld next = withKey(old.successor(), KEY);
+
+        assertThat(next.restore(cluster("")).getNotesList()).asString().contains(second + ") is left out");
+        assertThat(next.topic("orders").restore().orElseThrow().source()).isEqualTo(first);
+        assertThat(next.offsetsOf("billing")).containsEntry("orders:0", 5L);
+    }
+
+    @Test
+    void shouldRestoreARestoredClusterFromItsOwnObjects() {
+        BackupWorld second = withKey(old.successor(), KEY);
+        var request = cluster("");
+        request.getSourceBuilder().setConsistent(true);
+        second.restore(request);
+        step(second, "sessions", 0);
+        step(second, "sessions", 1);
+        step(second, "", 0);
+        second.upload(second.topic("orders").remotePrefix(), 0, 2);
+        second.ends.put("orders:0", 25L);
+        second.commit("billing", "orders", 0, 15);
+        second.pass(2 * INTERVAL);
+        BackupWorld third = withKey(second.successor(), KEY);
+        third.store
+                .objects()
+                .keySet()
+                .removeIf(key -> !key.equals(Keys.STORE) && old.store.objects().containsKey(key));
+
+        third.restore(request);
+
+        assertThat(third.manifest(third.topic("orders").remotePrefix(), 0).getEndOffset())
+                .isEqualTo(25);
+        assertThat(third.offsetsOf("billing")).containsEntry("orders:0", 15L);
+    }
+
+    @Test
+    void shouldReplaceTheAutomaticMqttTopicOnlyWhenItExecutes() { // M15
+        old.upload(old.create("mqtt", 1), 0, 1);
+        old.pass(INTERVAL);
+        BackupWorld next = withKey(old.successor(), KEY);
+        next.await(next.controller.createDefaultMqttRoute(NewTopicSpec.of("mqtt", 6, 1, Map.of()), false));
+        next.request(cluster(""));
+        assertThat(next.topic("mqtt").partitions()).hasSize(6);
+
+        assertThat(restore(next, "")).isEmpty();
+        assertThat(next.topic("mqtt").restore()).isPresent();
+    }
+
+    @Test
+    void shouldPurgeTheWitnessesOfOnlyTheDeletedTopic() { // O4
+        String kept = Manifests.witnesses(old.create("other", 1) + "/0");
+        String purged = Manifests.witnesses(old.topic("orders").remotePrefix() + "/0");
+        old.store.objects().putAll(Map.of(kept, new byte[1], purged, new byte[1]));
+        old.delete("orders");
+        old.pass(BackupWorld.DELAY + INTERVAL);
+
+        assertThat(old.keys("")).contains(kept).doesNotContain(purged);
     }
 
     @Test
