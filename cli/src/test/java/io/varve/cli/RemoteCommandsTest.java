@@ -9,6 +9,7 @@ import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.AlterTopicConfigsRequest;
 import io.varve.proto.v1.AlterTopicConfigsResponse;
 import io.varve.proto.v1.ConfigServiceGrpc;
+import io.varve.proto.v1.DeleteTopicsResponse;
 import io.varve.proto.v1.DescribeRestoresResponse;
 import io.varve.proto.v1.DescribeTopicConfigsResponse;
 import io.varve.proto.v1.ErrorReason;
@@ -65,6 +66,18 @@ class RemoteCommandsTest {
                 .contains("unreadable");
         assertThat(run.err()).contains("b.0/0/manifest is missing");
         assertThat(run.exitCode()).isEqualTo(ExitStatus.PARTIAL.code());
+    }
+
+    @Test
+    void shouldWarnOfAnIncompleteBackupWithoutFailingTheDeletion() { // O28
+        var deleted = DeleteTopicsResponse.newBuilder();
+        deleted.addResultsBuilder().setName("orders").setWarning("the backup is incomplete");
+        node.respond(deleted);
+
+        CommandRun run = varve("topic", "delete", "orders", "--yes");
+
+        assertThat(run.err()).contains("the backup is incomplete");
+        assertThat(run.exitCode()).isZero();
     }
 
     @Test
