@@ -48,6 +48,9 @@ final class LocalLog {
     /** Whether a demotion has completed, after which only a link may append. */
     boolean isSealed;
 
+    /** The batches at the end of the demotion. The remote store can return them after an unclean election has lost them (O5). */
+    List<Batch> sealedBatches = List.of();
+
     /** The source's end offset when the topic last stopped accepting a loss. */
     long acceptedLossEndOffset;
 

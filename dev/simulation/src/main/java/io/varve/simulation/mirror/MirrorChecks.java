@@ -198,7 +198,10 @@ public final class MirrorChecks implements UserLogs.Observer {
 
     /** Notes that the topic's demotion is complete, and returns the committed batches of its partitions. */
     public List<List<Batch>> demoted(TopicImage topic) {
-        logsOf(topic).forEach(local -> local.isSealed = true);
+        logsOf(topic).forEach(local -> {
+            local.isSealed = true;
+            local.sealedBatches = List.copyOf(local.batches);
+        });
         return logsOf(topic).stream().map(local -> local.batches).toList();
     }
 
@@ -243,7 +246,7 @@ public final class MirrorChecks implements UserLogs.Observer {
             if (!batch.kind().isMarker() && !local.open.isEmpty()) {
                 fail("I60", local, "takes " + batch + " while copied transactions are open: " + local.open.keySet());
             }
-            if (local.isSealed) {
+            if (local.isSealed && !local.sealedBatches.contains(batch)) {
                 fail("I60", local, "commits " + batch + " after its demotion was complete");
             }
             local.add(batch);
