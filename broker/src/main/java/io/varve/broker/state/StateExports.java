@@ -45,7 +45,7 @@ public final class StateExports {
     public CompletableFuture<StatePage> read(Caller caller, byte[] request) {
         StatePage asked = parse(request);
         String name = asked.getKind();
-        if (!name.equals(SchemaIds.KIND)) { // R12: every link needs the highest id, which is no secret.
+        if (!name.equals(SchemaFloor.KIND)) { // R12: every link needs the highest id, which is no secret.
             caller.requireSuperUser("read the cluster state");
         }
         FeatureLevels.below(image.get(), FeatureRange.CLUSTER_COPIES).ifPresent(error -> {
@@ -63,7 +63,7 @@ public final class StateExports {
         StateKind kind = state.kind(name)
                 .orElseThrow(() -> new BrokerException(
                         ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION, "this release has no such kind of state"));
-        if (!name.equals(SchemaIds.KIND) && audited.putIfAbsent(caller.who() + " " + name, true) == null) {
+        if (!name.equals(SchemaFloor.KIND) && audited.putIfAbsent(caller.who() + " " + name, true) == null) {
             caller.audit("requested the cluster state " + name);
         }
         return state.export(kind, asked.getNext());

@@ -96,10 +96,10 @@ class ConfigStateTest {
                 target.image,
                 UUID::randomUUID);
         var stale = target.image.get();
-        SchemaIds.raise(controller, stale, 90_000).join();
-        SchemaIds.raise(controller, stale, 5).join();
+        SchemaFloor.raise(controller, stale, 90_000).join();
+        SchemaFloor.raise(controller, stale, 5).join();
 
-        assertThat(SchemaIds.floor(target.image.get())).isEqualTo(100_000);
+        assertThat(SchemaFloor.floor(target.image.get())).isEqualTo(100_000);
         assertThat(read(target)).isEmpty();
     }
 

@@ -45,7 +45,7 @@ class StateExportsTest {
     }
 
     StateExportsTest() {
-        List.of("configs", SchemaIds.KIND).forEach(name -> state.add(new Empty(name, Stage.AFTER_RECORDS)));
+        List.of("configs", SchemaFloor.KIND).forEach(name -> state.add(new Empty(name, Stage.AFTER_RECORDS)));
     }
 
     private StatePage read(Caller caller, String kind) {
@@ -57,7 +57,7 @@ class StateExportsTest {
     void shouldGiveAnOrdinaryUserOnlyTheSchemaIds() {
         Caller ann = security.enforce().user("ann");
         assertThatThrownBy(() -> read(ann, "configs")).hasMessageContaining("only super users");
-        assertThat(read(ann, SchemaIds.KIND).getClusterId()).isEqualTo("id");
+        assertThat(read(ann, SchemaFloor.KIND).getClusterId()).isEqualTo("id");
     }
 
     @Test

@@ -63,29 +63,7 @@ class StandbyTest {
         Files.writeString(directory.resolve("key"), "k".repeat(44));
         try (TestNode east = start("east");
                 TestNode west = start("west")) {
-            east.create(TestNode.topic("jobs", 1, 1));
-            east.append("jobs", 0, NewRecord.newBuilder());
-            security(east)
-                    .changeRules(ChangeRulesRequest.newBuilder().addAdded(ACL).build());
-            whenLoaded(() -> queues(east)
-                    .createQueue(CreateQueueRequest.newBuilder()
-                            .setQueue("mailers")
-                            .addTopics("jobs")
-                            .build()));
-            whenLoaded(() -> east.groups()
-                    .resetOffsets(ResetOffsetsRequest.newBuilder()
-                            .setGroup("billing")
-                            .addResets(OffsetReset.newBuilder()
-                                    .setTopic("jobs")
-                                    .setPartition(0)
-                                    .setOffset(1))
-                            .build()));
-            MqttServiceGrpc.newBlockingStub(east.channel())
-                    .addMqttRoute(AddMqttRouteRequest.newBuilder()
-                            .setFilter("a/#")
-                            .setTopic("jobs")
-                            .setDirection(MqttDirection.MQTT_DIRECTION_BOTH)
-                            .build());
+            fill(east);
             int first = register(east, "int");
 
             follow(west, east);
@@ -134,6 +112,31 @@ class StandbyTest {
                     .isSorted()
                     .doesNotHaveDuplicates();
         }
+    }
+
+    private void fill(TestNode east) throws Exception {
+        east.create(TestNode.topic("jobs", 1, 1));
+        east.append("jobs", 0, NewRecord.newBuilder());
+        security(east).changeRules(ChangeRulesRequest.newBuilder().addAdded(ACL).build());
+        whenLoaded(() -> queues(east)
+                .createQueue(CreateQueueRequest.newBuilder()
+                        .setQueue("mailers")
+                        .addTopics("jobs")
+                        .build()));
+        whenLoaded(() -> east.groups()
+                .resetOffsets(ResetOffsetsRequest.newBuilder()
+                        .setGroup("billing")
+                        .addResets(OffsetReset.newBuilder()
+                                .setTopic("jobs")
+                                .setPartition(0)
+                                .setOffset(1))
+                        .build()));
+        MqttServiceGrpc.newBlockingStub(east.channel())
+                .addMqttRoute(AddMqttRouteRequest.newBuilder()
+                        .setFilter("a/#")
+                        .setTopic("jobs")
+                        .setDirection(MqttDirection.MQTT_DIRECTION_BOTH)
+                        .build());
     }
 
     private TestNode start(String name) throws Exception {

@@ -6,7 +6,7 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.AuditLog;
 import io.varve.broker.security.Caller;
 import io.varve.broker.security.ClientText;
-import io.varve.broker.state.SchemaIds;
+import io.varve.broker.state.SchemaFloor;
 import io.varve.proto.v1.AlterSchemaConfigRequest;
 import io.varve.proto.v1.DeleteSchemasRequest;
 import io.varve.proto.v1.Outcome;
@@ -154,6 +154,6 @@ public final class Changes {
                     "topic " + request.getTopic() + " is followed, but was not adopted, because " + findings.get(0),
                     "`varve schema status` lists the findings; accept them with --force");
         }
-        return Registration.skipIds(copy.state().withIdsUsed(topics.floor() - SchemaIds.MARGIN));
+        return Registration.skipIds(copy.state().withIdsUsed(topics.floor() - SchemaFloor.MARGIN));
     }
 }

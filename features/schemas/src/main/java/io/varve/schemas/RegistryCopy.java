@@ -5,7 +5,7 @@ import com.google.protobuf.ByteString;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.AuditLog;
 import io.varve.broker.security.Caller;
-import io.varve.broker.state.SchemaIds;
+import io.varve.broker.state.SchemaFloor;
 import io.varve.broker.state.StateKind;
 import io.varve.proto.state.v1.StateEntry;
 import io.varve.proto.state.v1.StatePage;
@@ -23,7 +23,7 @@ record RegistryCopy(LogTail tail, TopicChoice topics, AuditLog audit) implements
 
     @Override
     public String name() {
-        return SchemaIds.KIND;
+        return SchemaFloor.KIND;
     }
 
     @Override
@@ -36,10 +36,10 @@ record RegistryCopy(LogTail tail, TopicChoice topics, AuditLog audit) implements
         return tail.barrier().thenApply(copy -> {
             // A standby omits the margin. Otherwise two clusters that mirror each other would raise their floors
             // forever.
-            int floor = topics.floor() - (topics.isStandby() ? SchemaIds.MARGIN : 0);
+            int floor = topics.floor() - (topics.isStandby() ? SchemaFloor.MARGIN : 0);
             var page = StatePage.newBuilder()
                     .addEntries(entry(
-                            SchemaIds.KEY,
+                            SchemaFloor.KEY,
                             Integer.toString(Math.max(floor, copy.state().maxId()))));
             topics.choice().ifPresent(choice -> page.addEntries(entry(TOPIC, choice)));
             return page.build();
@@ -55,9 +55,11 @@ record RegistryCopy(LogTail tail, TopicChoice topics, AuditLog audit) implements
 
     @Override
     public CompletableFuture<Map<String, String>> put(List<StateEntry> entries, String link) {
-        boolean raises = entries.stream().anyMatch(entry -> entry.getKey().equals(SchemaIds.KEY))
+        boolean raises = entries.stream().anyMatch(entry -> entry.getKey().equals(SchemaFloor.KEY))
                 && (link.isEmpty() || topics.isStandby());
-        return (raises ? topics.raiseFloor(SchemaIds.highest(entries)) : CompletableFuture.<Void>completedFuture(null))
+        return (raises
+                        ? topics.raiseFloor(SchemaFloor.highest(entries))
+                        : CompletableFuture.<Void>completedFuture(null))
                 .thenCompose(raised -> entries.stream()
                         .filter(entry -> entry.getKey().equals(TOPIC))
                         .findFirst()

@@ -4,7 +4,7 @@ package io.varve.schemas;
 import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.ClientText;
-import io.varve.broker.state.SchemaIds;
+import io.varve.broker.state.SchemaFloor;
 import io.varve.metadata.Controller;
 import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.command.CommandBody.AlterEntityConfigs;
@@ -85,11 +85,11 @@ public final class TopicChoice {
     }
 
     int floor() {
-        return SchemaIds.floor(image.get());
+        return SchemaFloor.floor(image.get());
     }
 
     CompletableFuture<Void> raiseFloor(int highestId) {
-        return SchemaIds.raise(controller, image.get(), highestId);
+        return SchemaFloor.raise(controller, image.get(), highestId);
     }
 
     /** Returns the role and the name of the topic, or {@code none}. It is empty if an operator must choose. */

@@ -4,7 +4,7 @@ package io.varve.schemas;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.varve.broker.state.SchemaIds;
+import io.varve.broker.state.SchemaFloor;
 import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.image.LinkSpec;
 import io.varve.metadata.image.MetadataRecord;
@@ -121,6 +121,6 @@ class RegistryCopyTest {
             copy(target, source, "east");
         }
 
-        assertThat(SchemaIds.floor(source.image.get())).isEqualTo(SchemaIds.MARGIN);
+        assertThat(SchemaFloor.floor(source.image.get())).isEqualTo(SchemaFloor.MARGIN);
     }
 }

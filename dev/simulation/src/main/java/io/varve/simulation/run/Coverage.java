@@ -117,21 +117,24 @@ final class Coverage {
                         "healing: new replicas of __queue_state",
                         "healing: balances verified",
                         "mirroring: batches copied after an adoption");
-            case STALLS ->
-                Stream.concat(
-                                Stream.of(
-                                        "controllers replaced",
-                                        "nodes marked",
-                                        "nodes fenced",
-                                        "nodes cut off",
-                                        "sole replicas kept by a marked node",
-                                        "groups resumed",
-                                        "transactions resumed",
-                                        "queues resumed",
-                                        "MQTT resumed"),
-                                Stream.of(StallKind.values()).map(StallKind::name))
-                        .map(event -> "stalls: " + event)
-                        .toList();
+            case STALLS -> rareStallEvents();
         };
+    }
+
+    private static List<String> rareStallEvents() {
+        return Stream.concat(
+                        Stream.of(
+                                "controllers replaced",
+                                "nodes marked",
+                                "nodes fenced",
+                                "nodes cut off",
+                                "sole replicas kept by a marked node",
+                                "groups resumed",
+                                "transactions resumed",
+                                "queues resumed",
+                                "MQTT resumed"),
+                        Stream.of(StallKind.values()).map(StallKind::name))
+                .map(event -> "stalls: " + event)
+                .toList();
     }
 }

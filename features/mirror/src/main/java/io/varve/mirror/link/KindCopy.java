@@ -4,7 +4,7 @@ package io.varve.mirror.link;
 import com.google.protobuf.ByteString;
 import io.varve.broker.state.AccessState;
 import io.varve.broker.state.ConfigState;
-import io.varve.broker.state.SchemaIds;
+import io.varve.broker.state.SchemaFloor;
 import io.varve.broker.state.StateKind;
 import io.varve.broker.state.StateKind.Stage;
 import io.varve.metadata.image.MirrorLink;
@@ -135,7 +135,7 @@ final class KindCopy {
         if (mode == Mode.COMPARE) {
             page.getEntriesList().stream()
                     .filter(entry -> !entry.getValue().equals(values.get(entry.getKey()))
-                            && !entry.getKey().equals(SchemaIds.KEY))
+                            && !entry.getKey().equals(SchemaFloor.KEY))
                     .forEach(entry -> omit(
                             entry.getKey(),
                             values.containsKey(entry.getKey())

@@ -3,7 +3,7 @@ package io.varve.mirror.link;
 
 import com.google.protobuf.ByteString;
 import io.varve.broker.state.ClusterState;
-import io.varve.broker.state.SchemaIds;
+import io.varve.broker.state.SchemaFloor;
 import io.varve.broker.state.StateExports;
 import io.varve.broker.state.StateKind;
 import io.varve.broker.state.StateKind.Stage;
@@ -115,7 +115,7 @@ final class StateCopy {
 
     /** R12: every link does this, and does not wait for records. A source that does not tell its highest id has no effect. */
     CompletableFuture<Void> copySchemaFloor(Run run) {
-        StateKind kind = task.port().state().kind(SchemaIds.KIND).orElse(null);
+        StateKind kind = task.port().state().kind(SchemaFloor.KIND).orElse(null);
         if (kind == null
                 || task.mirrors().isEmpty()
                 || task.port().image().featureLevel() < FeatureRange.CLUSTER_COPIES) {
@@ -123,7 +123,7 @@ final class StateCopy {
         }
         return run.await(task.source().state(kind.name(), ByteString.EMPTY))
                 .thenApply(page -> page.map(StatePage::getEntriesList).orElse(List.of()).stream()
-                        .filter(entry -> entry.getKey().equals(SchemaIds.KEY))
+                        .filter(entry -> entry.getKey().equals(SchemaFloor.KEY))
                         .toList())
                 .thenCompose(highest -> run.local(kind.put(highest, task.name())))
                 .thenAccept(leftOut -> {});

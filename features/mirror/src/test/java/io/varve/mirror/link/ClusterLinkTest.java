@@ -9,7 +9,7 @@ import com.google.protobuf.ByteString;
 import io.varve.broker.state.AccessState;
 import io.varve.broker.state.BackupKey;
 import io.varve.broker.state.ClusterState;
-import io.varve.broker.state.SchemaIds;
+import io.varve.broker.state.SchemaFloor;
 import io.varve.broker.state.StateKind;
 import io.varve.broker.state.StateKind.Stage;
 import io.varve.metadata.command.MirrorCommand;
@@ -119,12 +119,12 @@ class ClusterLinkTest {
 
     @Test
     void shouldCopyOnlyTheHighestSchemaIdUnlessAsked() {
-        Kind schemas = Kind.in(world.state, SchemaIds.KIND);
-        Kind.in(world.source.state, SchemaIds.KIND).set(SchemaIds.KEY, "topic");
+        Kind schemas = Kind.in(world.state, SchemaFloor.KIND);
+        Kind.in(world.source.state, SchemaFloor.KIND).set(SchemaFloor.KEY, "topic");
         setSource("ann");
         world.run(11);
         assertThat(users.items()).isEmpty();
-        assertThat(schemas.items()).containsOnlyKeys(SchemaIds.KEY);
+        assertThat(schemas.items()).containsOnlyKeys(SchemaFloor.KEY);
     }
 
     @Test

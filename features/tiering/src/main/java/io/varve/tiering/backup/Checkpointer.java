@@ -3,7 +3,7 @@ package io.varve.tiering.backup;
 
 import com.google.protobuf.ByteString;
 import io.varve.broker.checkpoint.GroupOffsets;
-import io.varve.broker.state.SchemaIds;
+import io.varve.broker.state.SchemaFloor;
 import io.varve.metadata.image.ClusterConfigs;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.RemotePrefix;
@@ -237,9 +237,9 @@ final class Checkpointer {
     /** R12: a restore assumes a high id if this fails, so the registry cannot hold back the restore point. */
     private CompletableFuture<Void> addHighestSchemaId(Collection<Checkpoint.Builder> checkpoints) {
         return port.state()
-                .kind(SchemaIds.KIND)
+                .kind(SchemaFloor.KIND)
                 .map(kind -> bucket.onLoop(port.state().export(kind, ByteString.EMPTY))
-                        .thenApply(page -> SchemaIds.highest(page.getEntriesList()))
+                        .thenApply(page -> SchemaFloor.highest(page.getEntriesList()))
                         .thenAccept(id -> checkpoints.forEach(checkpoint -> checkpoint.setHighestSchemaId(id)))
                         .exceptionally(failure -> null))
                 .orElse(Bucket.done());

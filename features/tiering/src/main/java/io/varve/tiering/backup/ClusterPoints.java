@@ -4,7 +4,7 @@ package io.varve.tiering.backup;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.varve.broker.state.RestoreMarker;
-import io.varve.broker.state.SchemaIds;
+import io.varve.broker.state.SchemaFloor;
 import io.varve.broker.state.StateKind;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.image.ClusterConfigs;
@@ -172,7 +172,7 @@ final class ClusterPoints {
                     .filter(kind -> entry.getWhole()
                             && isEarly
                                     == (kind.stage() == StateKind.Stage.AFTER_RECORDS
-                                            && !kind.name().equals(SchemaIds.KIND)))
+                                            && !kind.name().equals(SchemaFloor.KIND)))
                     .toList();
             return bucket.each(kinds, 1, kind -> {
                 if (kind.isSealed() && !port.state().hasKey()) {

@@ -4,7 +4,7 @@ package io.varve.tiering.backup;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.mqtt.MqttSetup;
 import io.varve.broker.state.RestoreMarker;
-import io.varve.broker.state.SchemaIds;
+import io.varve.broker.state.SchemaFloor;
 import io.varve.metadata.MetadataRejection;
 import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.image.RemotePrefix;
@@ -169,9 +169,9 @@ final class RestorePlan {
                 .filter(backup ->
                         Catalog.state(port.image(), backup.prefix) == RemotePrefixState.REMOTE_PREFIX_STATE_UNOWNED)
                 .map(backup ->
-                        backup.newest.hasHighestSchemaId() ? backup.newest.getHighestSchemaId() : SchemaIds.UNKNOWN)
+                        backup.newest.hasHighestSchemaId() ? backup.newest.getHighestSchemaId() : SchemaFloor.UNKNOWN)
                 .max(Integer::compare)
-                .map(id -> bucket.onLoop(SchemaIds.raise(port.controller(), port.image(), id)))
+                .map(id -> bucket.onLoop(SchemaFloor.raise(port.controller(), port.image(), id)))
                 .orElseGet(Bucket::done);
     }
 

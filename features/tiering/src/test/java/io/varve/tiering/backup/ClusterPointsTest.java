@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.varve.broker.checkpoint.GroupOffsets;
 import io.varve.broker.checkpoint.NamedPartition;
-import io.varve.broker.state.SchemaIds;
+import io.varve.broker.state.SchemaFloor;
 import io.varve.broker.state.StateKind;
 import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.image.ClusterConfigs;
@@ -73,7 +73,7 @@ class ClusterPointsTest {
             onRead.run();
             return CompletableFuture.completedFuture(StatePage.newBuilder()
                     .setNext(ByteString.copyFromUtf8(cursor.isEmpty() ? "more" : ""))
-                    .addEntries(StateEntry.newBuilder().setKey(SchemaIds.KEY).setValue(ByteString.copyFromUtf8("7")))
+                    .addEntries(StateEntry.newBuilder().setKey(SchemaFloor.KEY).setValue(ByteString.copyFromUtf8("7")))
                     .build());
         }
 
@@ -145,7 +145,7 @@ class ClusterPointsTest {
 
     @Test
     void shouldRecordTheWriterTheSchemaIdAndUntieredTopicsButNoStateUnlessAsked() {
-        world.state.add(new Kind(SchemaIds.KIND, false, () -> {}));
+        world.state.add(new Kind(SchemaFloor.KIND, false, () -> {}));
         RemotePrefix orders = world.create("orders", 1);
         createPlain("plain");
         String writer = after(500).writer();

@@ -12,7 +12,7 @@ import io.varve.broker.state.AccessState;
 import io.varve.broker.state.BackupKey;
 import io.varve.broker.state.ClusterState;
 import io.varve.broker.state.RestoreMarker;
-import io.varve.broker.state.SchemaIds;
+import io.varve.broker.state.SchemaFloor;
 import io.varve.broker.state.StateKind;
 import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.image.ClusterConfigs;
@@ -86,7 +86,7 @@ class ClusterRestoreTest {
             return CompletableFuture.completedFuture(StatePage.newBuilder()
                     .setNext(ByteString.copyFromUtf8(isBulk() && cursor.isEmpty() ? "more" : ""))
                     .addEntries(StateEntry.newBuilder()
-                            .setKey(SchemaIds.KEY)
+                            .setKey(SchemaFloor.KEY)
                             .setValue(ByteString.copyFromUtf8("" + version)))
                     .build());
         }
@@ -390,12 +390,12 @@ class ClusterRestoreTest {
         RestoreTopicsResponse plan =
                 next.request(RestoreTopicsRequest.newBuilder().setAll(true).setExecute(true));
 
-        assertThat(SchemaIds.floor(next.image())).isEqualTo(1 + SchemaIds.MARGIN);
+        assertThat(SchemaFloor.floor(next.image())).isEqualTo(1 + SchemaFloor.MARGIN);
         assertThat(plan.getNotesList())
                 .extracting(RestoreNote::getMessage)
                 .containsExactly("topic scratch has no backup, because it was not tiered");
         old.restore(RestoreTopicsRequest.newBuilder().addTopics("orders").setNewName("copy"));
-        assertThat(SchemaIds.floor(old.image())).isZero();
+        assertThat(SchemaFloor.floor(old.image())).isZero();
         assertThat(imported).isEmpty();
     }
 
@@ -434,6 +434,6 @@ class ClusterRestoreTest {
                     .isEqualTo(next.manifest(orders, partition).getEntriesList());
         }
         assertThat(next.offsetsOf("billing")).containsEntry("orders:0", 2L);
-        assertThat(SchemaIds.floor(next.image())).isGreaterThan(SchemaIds.UNKNOWN);
+        assertThat(SchemaFloor.floor(next.image())).isGreaterThan(SchemaFloor.UNKNOWN);
     }
 }

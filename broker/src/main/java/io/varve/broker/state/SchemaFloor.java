@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /** The floor of schema ids: the registry issues only higher ones, because copied records may carry the others (R12). */
-public final class SchemaIds {
+public final class SchemaFloor {
     /** The kind of state that has the source's highest id. */
     public static final String KIND = "schemas";
 
@@ -30,7 +30,7 @@ public final class SchemaIds {
     /** Its keys are numbers, and the floor is the largest. A command removes only smaller keys than it adds, so a late one cannot lower the floor. */
     private static final String ENTITY = "schema-id-floor";
 
-    private SchemaIds() {}
+    private SchemaFloor() {}
 
     public static int floor(MetadataImage image) {
         return stored(image).stream().mapToInt(Integer::parseInt).max().orElse(0);
