@@ -126,6 +126,7 @@ record QueueResets(QueueCluster cluster, QueueDescriptions descriptions, GroupCo
         QueueTopics.Builder request = QueueTopics.newBuilder().setQueue(queue);
         topics.forEach(topic -> request.addTopicIds(Uuids.toBytes(topic.id())));
         CompletableFuture<Void> stateDeleted = cluster.existing(caller, queue)
+                .thenCompose(stored -> requireNoMembers(caller, queue).thenApply(none -> stored))
                 .thenCompose(stored -> closeUnused(
                         caller, queue, partitions(queue, topics.isEmpty() ? cluster.topics(stored) : topics)))
                 .thenCompose(closed ->
@@ -172,13 +173,24 @@ record QueueResets(QueueCluster cluster, QueueDescriptions descriptions, GroupCo
 
     /** Fails with NON_EMPTY_GROUP if the queue has members, or one of the partitions has workers or locks. A partition without a leader has none. */
     private CompletableFuture<?> closeUnused(Caller caller, String queue, List<QueuePartition> partitions) {
-        return cluster.retrying(caller, () -> cluster.groups().requireNoShareMembers(queue))
+        // Q24: a member cannot attach to a topic that is being restored.
+        boolean isRestoring = !partitions.isEmpty()
+                && partitions.stream()
+                        .allMatch(one -> cluster.image()
+                                .topic(one.topicId())
+                                .filter(TopicImage::isRestoring)
+                                .isPresent());
+        return (isRestoring ? CompletableFuture.completedFuture(null) : requireNoMembers(caller, queue))
                 .thenCompose(empty ->
                         Futures.all(cluster.router().byLeader(partitions, cluster::route).entrySet().stream()
                                 .filter(led -> led.getKey().node() != 0)
                                 .map(led -> cluster.askLeader(
                                         led.getKey(), closing(led.getValue()), QueueCluster.queryTimeout(caller)))
                                 .toList()));
+    }
+
+    private CompletableFuture<Void> requireNoMembers(Caller caller, String queue) {
+        return cluster.retrying(caller, () -> cluster.groups().requireNoShareMembers(queue));
     }
 
     private static AdministerQueueLeaderRequest.Builder closing(List<QueuePartition> partitions) {

@@ -17,7 +17,13 @@ import io.varve.broker.checkpoint.OffsetCheckpoint.Plan;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.queue.QueueSession;
+import io.varve.group.GroupClient;
+import io.varve.group.machine.KafkaCaller;
+import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.MetadataRecord.FeatureRecord;
+import io.varve.metadata.image.MetadataRecord.PartitionRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRemoteRecord;
+import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.image.TopicRestore;
 import io.varve.proto.v1.AlterQueueRequest;
@@ -25,12 +31,15 @@ import io.varve.proto.v1.AppendRequest;
 import io.varve.proto.v1.NewRecord;
 import io.varve.queue.core.Ack;
 import io.varve.queue.core.QueueCore;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -172,5 +181,73 @@ class QueueCopiesTest {
         assertThat(west.first().getRecords().getDead()).isEqualTo(1);
         assertThat(take(west.worker(), 1)).containsExactly(1_001L);
         soon().until(() -> west.first().getRecords().getDead() == 0);
+    }
+
+    @Test
+    void shouldCopyOnlyStartOffsetsBelowTheFeatureLevel() {
+        GroupOffsets whole = read(east);
+        List.of(east, west).forEach(one -> one.node.image.plus(new FeatureRecord(FeatureRange.CLUSTER_COPIES - 1)));
+
+        assertThat(read(east).offsets().get(FIRST)).isEqualTo(new GroupOffsets.Offset(0, "", true));
+        assertThat(west.admin.copies().commit(plan(whole, west, 1_002).copy()).join())
+                .isEmpty();
+        assertThat(take(west.worker(), 2)).containsExactly(0L, 1L);
+    }
+
+    @Test
+    void shouldNotTrustFinishedRecordsAfterAnUncleanElection() { // Q18
+        PartitionImage old =
+                east.node.image.get().partition(TestDataPlane.TOPIC, 0).orElseThrow();
+        int epoch = old.leaderEpoch() + 1;
+        east.node.reelect(0);
+        east.node.image.plus(new PartitionRecord(
+                TestDataPlane.TOPIC,
+                new PartitionImage(
+                        0,
+                        old.assignment(),
+                        old.inSync(),
+                        new PartitionImage.Leadership(1, epoch),
+                        2,
+                        1,
+                        old.durability(),
+                        epoch)));
+
+        assertThat(copy(read(east), west, 1_002)).contains("only a part of its state");
+        assertThat(west.first().getLag()).isEqualTo(1_002);
+    }
+
+    @Test
+    void shouldExportTheStartOfAnAddedPartitionThatNoWorkerHasRead() { // Q20
+        east.node.leader(2, 1);
+
+        assertThat(east.admin.export(root(), List.of(QUEUE), 1_000).get(QUEUE).join())
+                .containsEntry(new NamedPartition(TOPIC, 2), new GroupOffsets.Offset(0, ""));
+    }
+
+    @Test
+    void shouldIgnoreShareMembersOnlyDuringARestore() {
+        var join = new ShareGroupHeartbeatRequestData()
+                .setGroupId(QUEUE)
+                .setMemberId("early")
+                .setSubscribedTopicNames(List.of(TOPIC));
+        var member = new KafkaCaller(
+                new GroupClient("worker", InetAddress.getLoopbackAddress(), "worker", topic -> true),
+                ApiKeys.SHARE_GROUP_HEARTBEAT,
+                (short) 1);
+        west.cluster
+                .broker
+                .groups()
+                .forShareMember(root(), QUEUE, List.of(TOPIC))
+                .write(QUEUE, groups -> groups.shares().heartbeat(member, join))
+                .join();
+        assertThat(west.admin
+                        .copies()
+                        .commit(plan(read(east), west, 1_002).copy())
+                        .join())
+                .contains("share consumer");
+
+        restore(TopicRestore.Phase.LOADING);
+        assertThat(copy(read(east).within(0), west, 1_002)).contains("only a part");
+        assertThat(copy(read(east), west, 1_002)).isEmpty();
     }
 }

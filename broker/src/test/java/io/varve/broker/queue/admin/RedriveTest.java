@@ -20,6 +20,13 @@ import io.varve.broker.fixture.TestSecurity;
 import io.varve.broker.queue.QueueSession;
 import io.varve.broker.queue.dead.DeadLetterHeaders;
 import io.varve.broker.security.Caller;
+import io.varve.metadata.image.LinkSpec;
+import io.varve.metadata.image.MetadataRecord.LinkRecord;
+import io.varve.metadata.image.MetadataRecord.TopicModeRecord;
+import io.varve.metadata.image.MetadataRecord.TopicRemoteRecord;
+import io.varve.metadata.image.RemotePrefix;
+import io.varve.metadata.image.TopicMode;
+import io.varve.metadata.image.TopicRestore;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.QueueStart;
@@ -39,6 +46,7 @@ import io.varve.record.FaultyBatch;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -281,5 +289,28 @@ class RedriveTest {
                     .join()
                     .getRecordsList();
         }
+    }
+
+    @Test
+    void shouldOnlyPreviewWhileALinkOrARestoreOwnsOneOfTheTopics() {
+        var image = fixture.node.image;
+        image.plus(new LinkRecord("east", 1, 1, "id", LinkSpec.of("*"), Optional.empty()));
+        for (String name : List.of(TOPIC, DEAD)) {
+            UUID id = image.get().topic(name).orElseThrow().id();
+            var restore = new TopicRestore(new RemotePrefix(OLD_ID, 0), TopicRestore.Phase.LOADING);
+            for (String link : List.of("east", "")) {
+                image.plus(new TopicModeRecord(id, TopicMode.mirror(link, OLD_ID, 1)));
+                image.plus(new TopicRemoteRecord(
+                        new RemotePrefix(id, 0), link.isEmpty() ? Optional.of(restore) : Optional.empty()));
+
+                assertThat(refusal(fixture.admin.redrive(root(), request().build()))
+                                .getMessage())
+                        .contains("cannot be redriven while");
+            }
+            assertThat(redrive(request().setDryRun(true)).getRedriven()).isEqualTo(4);
+            image.plus(new TopicModeRecord(id, TopicMode.WRITABLE));
+            image.plus(new TopicRemoteRecord(new RemotePrefix(id, 0), Optional.empty()));
+        }
+        assertThat(redrive(request()).getRedriven()).isEqualTo(4);
     }
 }

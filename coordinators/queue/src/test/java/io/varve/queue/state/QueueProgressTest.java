@@ -17,24 +17,36 @@ import io.varve.queue.core.QueuePartition;
 import io.varve.record.BatchReader;
 import io.varve.record.LogRecord;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntUnaryOperator;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class QueueProgressTest {
     private static final QueuePartition FIRST = new QueuePartition(QUEUE, MAILS, 0);
     private static final long ALL = Long.MAX_VALUE;
 
-    private final TestStates states = new TestStates(QueueStates.Limits.DEFAULT);
+    private final TestStates states = new TestStates(QueueStates.Limits.DEFAULT, 300 << 10, 256 << 20);
 
-    /** Each character is a record: done (.), available, locked, waiting after a failure, or dead (x). */
+    /** Each character is a record: done (.), available, locked, waiting after a failure, or dead (x, or X with a long reason). */
     private static QueueProgress progress(String records) {
+        return QueueProgress.of(source(records, offset -> offset), ALL);
+    }
+
+    private static StoredPartition source(String records, IntUnaryOperator delayMillis) {
         SortedMap<Long, QueuePage.Builder> pages = new TreeMap<>();
         for (int offset = 0; offset < records.length(); offset++) {
             var run = StoredRun.newBuilder().setFirst(offset % 1024).setCount(1);
@@ -43,9 +55,10 @@ class QueueProgressTest {
                     continue;
                 }
                 case 'l' -> run.setState(StoredState.STORED_STATE_ACQUIRED).setAcquisition(offset);
-                case 'w' -> run.setFailures(2).setDueMs(1_800_000_000_000L + offset);
+                case 'w' -> run.setFailures(2).setDueMs(1_800_000_000_000L + delayMillis.applyAsInt(offset));
                 case 'x' ->
                     run.setState(StoredState.STORED_STATE_DEAD).setFailures(5).setReason("rejected");
+                case 'X' -> run.setState(StoredState.STORED_STATE_DEAD).setReason("r".repeat(190) + offset);
                 default -> {}
             }
             pages.computeIfAbsent(offset / 1024L, number -> QueuePage.newBuilder())
@@ -54,10 +67,8 @@ class QueueProgressTest {
         SortedMap<Long, QueuePage> built = new TreeMap<>();
         pages.forEach((number, page) -> built.put(number, page.build()));
         QueueHead head = QueueHead.newBuilder().setEndOffset(records.length()).build();
-        return QueueProgress.of(
-                new StoredPartition(
-                        FIRST, head, StateMessages.write(FIRST, head, built).getPagesList()),
-                ALL);
+        return new StoredPartition(
+                FIRST, head, StateMessages.write(FIRST, head, built).getPagesList());
     }
 
     private CompletableFuture<?> replace(QueueProgress progress) {
@@ -178,5 +189,81 @@ class QueueProgressTest {
             assertThatThrownBy(() -> new QueueProgress(malformed.build().toByteString()).upTo(0))
                     .hasMessageContaining("malformed");
         }
+    }
+
+    /** Reads the finished offsets without the packing code. */
+    private static BitSet finished(StoredPartition state) {
+        BitSet done = new BitSet();
+        done.set(0, (int) state.head().getEndOffset());
+        state.parsedPages()
+                .forEach((number, page) -> page.getRunsList().forEach(run -> {
+                    int first = number.intValue() * 1024 + run.getFirst();
+                    done.clear(first, first + run.getCount());
+                }));
+        return done;
+    }
+
+    @Tag("slow")
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void shouldFinishOnlyFinishedJobsThroughInterruptedAndRepeatedCopies(int seed) { // Q24
+        Random random = new Random(seed);
+        char[] jobs = "a".repeat(8_000).toCharArray();
+        states.get(replace(progress("w")));
+        int halfCopied = 0;
+        for (int round = 0; round < 40; round++) {
+            int from = random.nextInt(jobs.length); // A finished job can return, as after a redrive.
+            for (int at = from, to = from + random.nextInt(jobs.length - from); at < to; at += 8) {
+                Arrays.fill(jobs, at, Math.min(to, at + random.nextInt(9)), "..alwxXXX".charAt(random.nextInt(9)));
+            }
+            jobs[random.nextInt(100)] = 'w';
+            int end = random.nextBoolean() ? jobs.length : 100 + random.nextInt(jobs.length - 100);
+            LongSupplier budget = () -> random.nextInt(4) == 0 ? 30_000 + random.nextInt(400_000) : ALL;
+            QueueProgress exported = QueueProgress.of(source(new String(jobs), at -> at), budget.getAsLong())
+                    .within(budget.getAsLong());
+            QueueProgress copy = exported.upTo(end);
+            BitSet model = new BitSet();
+            IntStream.range(0, end).filter(at -> jobs[at] == '.').forEach(model::set);
+
+            StoredPartition before = stored();
+            states.commits = false;
+            var unused = replace(copy);
+            states.settle();
+            for (int left = random.nextInt(3); left > 0 && !states.log.pending.isEmpty(); left--) {
+                states.commitOne();
+            }
+            states.commits = true;
+            states.failOver();
+            if (!stored().equals(before)) {
+                assertThat(finished(stored()).stream()).as("round %d", round).allMatch(model::get);
+                halfCopied += QueueProgress.of(stored(), ALL).equals(copy) ? 0 : 1;
+            }
+
+            for (int left = random.nextInt(3); left > 0; left--) {
+                states.get(replace(copy));
+                int known = exported.isPartial() ? (int) stored().head().getEndOffset() : end;
+                assertThat(finished(stored())).as("round %d", round).isEqualTo(model.get(0, known));
+                assertThat(QueueProgress.of(stored(), ALL)).isEqualTo(progress(new String(jobs, 0, known)));
+            }
+        }
+        assertThat(halfCopied).isPositive();
+    }
+
+    /** The budget is a link's. The guide has these numbers. */
+    @Tag("slow")
+    @ParameterizedTest
+    @CsvSource({"1, 1000001", "86400000, 590000"})
+    void shouldCopyAMillionDelayedJobsOrReportThatSomeAreLeftOut(int spreadMillis, int atLeast) {
+        Random random = new Random(1);
+        StoredPartition source = source("w".repeat(1_000_000) + ".", at -> at + random.nextInt(spreadMillis));
+        QueueProgress exported = QueueProgress.of(source, 4 << 20);
+        states.get(replace(exported));
+        states.failOver();
+
+        assertThat(exported.bytes().size()).isLessThanOrEqualTo(4 << 20);
+        assertThat(exported.isPartial()).isEqualTo(atLeast < 1_000_000);
+        assertThat(stored().head().getEndOffset()).isGreaterThanOrEqualTo(atLeast);
+        assertThat(finished(stored())).isEqualTo(exported.isPartial() ? new BitSet() : finished(source));
+        assertThat(QueueProgress.of(stored(), 5 << 20)).isEqualTo(exported.upTo(ALL));
     }
 }

@@ -28,22 +28,29 @@ final class TestStates {
     static final UUID BILLS = new UUID(2, 2);
 
     final ManualLoop loop = new ManualLoop();
-    final MemoryCoordinatorLog log = MemoryCoordinatorLog.holding(1 << 20);
+    final MemoryCoordinatorLog log;
     QueueCoordinator coordinator;
     StateMemory pool;
     boolean commits = true;
     private final QueueStates.Limits limits;
+    private final int poolBytes;
     private int epoch;
 
     TestStates(QueueStates.Limits limits) {
+        this(limits, 1 << 20, 1 << 20);
+    }
+
+    TestStates(QueueStates.Limits limits, int batchBytes, int poolBytes) {
         this.limits = limits;
+        this.log = MemoryCoordinatorLog.holding(batchBytes);
+        this.poolBytes = poolBytes;
         failOver(10, MAILS, BILLS);
     }
 
     /** Loads the shard on another node, which has these topics. Appends in flight are lost. */
     void failOver(long metadataIndex, UUID... topics) {
         log.pending.clear();
-        pool = new StateMemory(1 << 20);
+        pool = new StateMemory(poolBytes);
         coordinator = new QueueCoordinator(limits, pool, loop, (doing, cause) -> {
             throw new AssertionError(doing, cause);
         });

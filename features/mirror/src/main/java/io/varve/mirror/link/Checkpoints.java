@@ -312,20 +312,24 @@ final class Checkpoints {
     }
 
     private CompletableFuture<Taken> commit(Run run, List<Plan> plans, Taken taken) {
-        Map<Boolean, List<Plan>> writes = new TreeMap<>();
-        for (Plan plan : plans) {
-            if (plan.copy() == null) {
-                settle(run, plan, "", taken);
-            } else {
-                writes.computeIfAbsent(plan.source().isQueue(), isQueue -> new ArrayList<>())
-                        .add(plan);
-            }
-        }
-        // Q13: the progress of a redrive is a group's offset, which must not arrive before the redriven state.
-        return write(run, writes.getOrDefault(true, List.of()), task.port()::commitQueues, taken)
-                .thenCompose(
-                        done -> write(run, writes.getOrDefault(false, List.of()), task.port()::commitGroups, taken))
+        List<Plan> queues =
+                plans.stream().filter(plan -> plan.source().isQueue()).toList();
+        return write(run, queues, task.port()::commitQueues, taken)
+                .thenApply(done -> plans.stream()
+                        .filter(plan -> !plan.source().isQueue())
+                        .map(plan -> afterQueues(plan, taken))
+                        .toList())
+                .thenCompose(groups -> write(run, groups, task.port()::commitGroups, taken))
                 .thenApply(done -> taken);
+    }
+
+    /** Q13: the progress of a redrive is a group's offset, which must not arrive without the redriven state. */
+    private static Plan afterQueues(Plan plan, Taken queues) {
+        String group = plan.source().group();
+        String queue = group.endsWith(".redrive") ? group.substring(0, group.lastIndexOf('.')) : group;
+        return plan.copy() != null && queues.skipped().containsKey(queue)
+                ? new Plan(plan.source(), null, "it waits for queue " + queue, false, false, new TreeMap<>(), Map.of())
+                : plan;
     }
 
     private CompletableFuture<Void> write(
@@ -333,8 +337,9 @@ final class Checkpoints {
             List<Plan> plans,
             Function<List<OffsetCopy>, CompletableFuture<List<String>>> commit,
             Taken taken) {
+        plans.stream().filter(plan -> plan.copy() == null).forEach(plan -> settle(run, plan, "", taken));
         return Run.inParts(
-                plans,
+                plans.stream().filter(plan -> plan.copy() != null).toList(),
                 COMMITS_AT_ONCE,
                 part -> run.local(commit.apply(part.stream()
                                 .map(plan -> Objects.requireNonNull(plan.copy()))

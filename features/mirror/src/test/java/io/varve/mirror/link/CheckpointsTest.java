@@ -7,8 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.broker.checkpoint.NamedPartition;
 import io.varve.group.GroupSettings;
+import io.varve.metadata.command.MirrorCommand;
+import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.LinkSpec;
+import io.varve.metadata.image.MetadataRecord.FeatureRecord;
+import io.varve.proto.coordinator.v1.PackedQueueState;
 import io.varve.proto.v1.MirrorTopicDescription;
 import io.varve.proto.v1.MirrorTopicState;
+import io.varve.queue.state.QueueProgress;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -248,5 +254,46 @@ class CheckpointsTest {
         world.run(3);
 
         assertThat(world.offset("app", IN)).isEqualTo(70);
+    }
+
+    @Test
+    void shouldCopyTheProgressOfARedriveOnlyWithItsQueue() { // Q13
+        var spec = new LinkSpec(
+                List.of(), LinkSpec.Selection.ALL, LinkSpec.Selection.of("jobs"), new TreeMap<>(), 0, false);
+        world.apply(new MirrorCommand.SetLink(
+                TaskWorld.LINK, world.link().version(), world.link().sourceClusterId(), spec));
+        world.source.queues.add("jobs");
+        List.of("jobs", "jobs.redrive", "other.redrive").forEach(group -> world.source.commit(group, IN, 90));
+        world.withMembers.add("jobs");
+        world.run(5);
+        assertThat(world.offset("jobs.redrive", IN)).as("the queue is skipped").isNegative();
+
+        world.withMembers.clear();
+        world.source.progress = () -> {
+            world.offsets.computeIfAbsent("jobs", name -> new TreeMap<>()).merge(IN, 1L, Long::sum);
+            return QueueProgress.NONE;
+        };
+        world.run(5);
+        assertThat(world.offset("jobs.redrive", IN))
+                .as("the queue's write fails")
+                .isNegative();
+
+        world.source.progress = () -> QueueProgress.NONE;
+        world.run(30);
+        assertThat(world.offset("jobs.redrive", IN)).isEqualTo(90);
+        assertThat(world.offset("other.redrive", IN)).isNegative();
+    }
+
+    @Test
+    void shouldIgnoreTheStateOfAQueueBelowTheFeatureLevel() { // Q24
+        world.image.plus(new FeatureRecord(FeatureRange.CLUSTER_COPIES - 1));
+        world.source.queues.add("jobs");
+        world.source.commit("jobs", IN, 40);
+        world.source.progress = () -> new QueueProgress(
+                PackedQueueState.newBuilder().setPartial(true).build().toByteString());
+        world.run(5);
+
+        assertThat(world.offset("jobs", IN)).isEqualTo(40);
+        assertThat(world.skipped()).isEmpty();
     }
 }

@@ -8,13 +8,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.varve.broker.checkpoint.NamedPartition;
+import io.varve.broker.checkpoint.OffsetCopy;
 import io.varve.group.GroupConflicts;
 import io.varve.group.GroupSettings;
 import io.varve.metadata.command.MirrorCommand;
+import io.varve.proto.coordinator.v1.PackedQueueState;
 import io.varve.proto.v1.MirrorFinding;
 import io.varve.proto.v1.MirrorTopicDescription;
 import io.varve.proto.v1.PromoteMirrorRequest;
 import io.varve.proto.v1.PromoteMirrorResponse;
+import io.varve.queue.state.QueueProgress;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -314,5 +317,31 @@ class PromotionTest {
         assertThat(world.core.describe().getTopicsList())
                 .extracting(MirrorTopicDescription::getSourceWritesAfterPromotion)
                 .containsExactly(0L, 7L);
+    }
+
+    @Test
+    void shouldWaitUntilTheStateOfAQueueIsWholeAndUnchanged() { // Q24
+        var state = PackedQueueState.newBuilder()
+                .setEndOffset(50)
+                .addGaps(40)
+                .addCounts(1)
+                .addFailures(1)
+                .addDueDeltasMs(0);
+        world.source.queues.add("jobs");
+        world.source.commit("jobs", IN, 40);
+        world.source.progress = () -> new QueueProgress(
+                state.setFailures(0, state.getFailures(0) + 1).build().toByteString());
+        assertThat(refusal(start(request()))).contains("jobs is still committing");
+
+        var whole = new QueueProgress(state.build().toByteString());
+        world.source.progress = () -> whole.within(0);
+        assertThat(refusal(start(request()))).contains("only a part of its state");
+
+        world.source.progress = () -> whole;
+        assertThat(promote(request()).getGroupsList()).contains("jobs");
+        assertThat(world.commits)
+                .filteredOn(OffsetCopy::isQueue)
+                .last()
+                .matches(copy -> copy.changes().get(0).progress().equals(whole));
     }
 }

@@ -20,6 +20,7 @@ import io.varve.mirror.api.SourceGroup;
 import io.varve.mirror.api.SourceMetadata;
 import io.varve.mirror.api.SourcePartition;
 import io.varve.proto.state.v1.StatePage;
+import io.varve.queue.state.QueueProgress;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -44,6 +45,7 @@ final class StubSource implements Source {
 
     final SortedMap<String, SortedMap<NamedPartition, Long>> offsets = new TreeMap<>();
     final Set<String> queues = new TreeSet<>();
+    Supplier<QueueProgress> progress = () -> QueueProgress.NONE;
     final Set<String> unlisted = new TreeSet<>();
     final Set<String> unstable = new TreeSet<>();
     /** Topics and groups that the link may not see. */
@@ -164,7 +166,11 @@ final class StubSource implements Source {
                         .filter(one -> queues.contains(group) == isQueue)
                         .filter(one -> !denied.contains(one.getKey().topic()))
                         .map(one -> new GroupOffset(
-                                one.getKey().topic(), one.getKey().partition(), one.getValue(), ""))
+                                one.getKey().topic(),
+                                one.getKey().partition(),
+                                one.getValue(),
+                                "",
+                                isQueue ? progress.get() : QueueProgress.NONE))
                         .toList());
     }
 

@@ -8,6 +8,7 @@ import io.varve.broker.checkpoint.OffsetCopy;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Refusals;
 import io.varve.broker.security.ClientText;
+import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.RemotePrefix;
@@ -324,7 +325,8 @@ final class Restorer {
                     .thenCompose(applied -> bucket.each(
                             applied.getGroupsList(),
                             Bucket.PARALLEL,
-                            group -> commit(group, ends, isLastAttempt)
+                            group -> bucket.onLoop(port.readGroup(group.getName(), group.getQueue()))
+                                    .thenCompose(local -> commit(group, local, ends, isLastAttempt))
                                     .exceptionally(
                                             failure -> Bucket.errorOf(failure).getMessage())
                                     .thenAccept(failure -> note(failed, group.getName(), failure))))
@@ -360,7 +362,10 @@ final class Restorer {
 
         /** Returns why the group should be tried again, or an empty string. */
         private CompletableFuture<String> commit(
-                CheckpointedGroup group, Map<NamedPartition, OffsetCheckpoint.End> ends, boolean isLastAttempt) {
+                CheckpointedGroup group,
+                GroupOffsets local,
+                Map<NamedPartition, OffsetCheckpoint.End> ends,
+                boolean isLastAttempt) {
             SortedMap<NamedPartition, GroupOffsets.Offset> offsets = new TreeMap<>();
             group.getOffsetsList()
                     .forEach(one -> offsets.put(
@@ -373,9 +378,11 @@ final class Restorer {
                                     one.getMetadata(),
                                     false,
                                     new QueueProgress(one.getProgress()))));
-            // O18: an existing queue keeps its configs.
-            SortedMap<String, String> configs =
-                    new TreeMap<>(port.image().hasGroupConfig(group.getName()) ? Map.of() : group.getConfigsMap());
+            // O18: an existing queue keeps its configs, unless it has only the defaults of a waiting worker.
+            boolean isWaiting = local.offsets().isEmpty()
+                    && port.image().groupConfig(group.getName()).equals(GroupConfig.NATIVE_DEFAULTS);
+            boolean exists = local.hasMembers() || (port.image().hasGroupConfig(group.getName()) && !isWaiting);
+            SortedMap<String, String> configs = new TreeMap<>(exists ? Map.of() : group.getConfigsMap());
             String deadLetters = configs.getOrDefault(GroupConfigCatalog.DEAD_LETTER_TOPIC, "");
             if (isLastAttempt
                     && !deadLetters.isEmpty()
@@ -391,16 +398,17 @@ final class Restorer {
                                 + " could not be created, so it has its offsets, but neither that topic nor a delivery limit");
             }
             GroupOffsets saved = new GroupOffsets(group.getName(), group.getQueue(), false, offsets, configs, "");
-            return bucket.onLoop(port.readGroup(group.getName(), group.getQueue()))
-                    .thenCompose(local -> {
-                        OffsetCheckpoint.Plan plan = new OffsetCheckpoint(0).plan(local, saved, ends, 0);
-                        if (plan.isUnreadable()) {
-                            return CompletableFuture.completedFuture(local.problem());
-                        }
-                        note(skipped, group.getName(), plan.skipped());
-                        OffsetCopy copy = plan.copy();
-                        return copy == null ? CompletableFuture.completedFuture("") : bucket.onLoop(port.commit(copy));
-                    });
+            // Q24: a queue can have workers only in other topics, such as one that was restored earlier.
+            var here = group.getQueue()
+                    ? new GroupOffsets(local.group(), true, false, local.offsets(), local.configs(), local.problem())
+                    : local;
+            OffsetCheckpoint.Plan plan = new OffsetCheckpoint(0).plan(here, saved, ends, 0);
+            if (plan.isUnreadable()) {
+                return CompletableFuture.completedFuture(local.problem());
+            }
+            note(skipped, group.getName(), plan.skipped());
+            OffsetCopy copy = plan.copy();
+            return copy == null ? CompletableFuture.completedFuture("") : bucket.onLoop(port.commit(copy));
         }
     }
 }

@@ -7,7 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.broker.checkpoint.GroupOffsets;
 import io.varve.broker.checkpoint.NamedPartition;
+import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.GroupConfigCatalog;
+import io.varve.metadata.image.MetadataRecord.GroupConfigRecord;
 import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TieringConfigs;
@@ -402,5 +404,28 @@ class RestoreTest {
         assertThat(next.progress("orders").getWaiting()).isEqualTo("partition orders:0 has loaded 60 of 70 offsets");
         assertThat(next.backups.status().restoreWarning()).contains("is corrupt");
         assertThat(next.store.unreleasedBytes()).isZero();
+    }
+
+    @Test
+    void shouldRestoreQueuesWhoseWorkersStartedEarly() { // Q24
+        var configs = new TreeMap<>(Map.of(GroupConfigCatalog.DELIVERY_COUNT_LIMIT, "7"));
+        var start = new GroupOffsets.Offset(5, "");
+        var offsets = new TreeMap<>(Map.of(new NamedPartition("orders", 0), start));
+        List<String> queues = List.of("waiting", "busy", "chosen");
+        queues.forEach(name -> old.groups.put(name, new GroupOffsets(name, true, false, offsets, configs, "")));
+        orders();
+        BackupWorld next = old.successor();
+        queues.forEach(name -> next.image.plus(
+                new GroupConfigRecord(name, GroupConfig.nativeWith(name.equals("chosen") ? configs : Map.of()))));
+        var elsewhere = new TreeMap<>(Map.of(new NamedPartition("other", 0), start));
+        next.groups.put("busy", new GroupOffsets("busy", true, true, elsewhere, new TreeMap<>(), ""));
+
+        next.restore(all());
+        next.pass(BackupWorld.DELAY);
+
+        assertThat(queues)
+                .map(name -> next.offsetsOf(name).get("orders:0") + " "
+                        + next.groups.get(name).configs().values())
+                .containsExactly("5 [7]", "5 []", "5 []");
     }
 }
