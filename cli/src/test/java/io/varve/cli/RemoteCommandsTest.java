@@ -151,6 +151,41 @@ class RemoteCommandsTest {
     }
 
     @Test
+    void shouldReportATopicWhoseHoldCannotBeRead() {
+        var topics = ListTopicsResponse.newBuilder();
+        topics.addTopicsBuilder().setName("orders");
+        var configs = DescribeTopicConfigsResponse.newBuilder();
+        configs.addTopicsBuilder()
+                .setTopic("orders")
+                .getErrorBuilder()
+                .setReason(ErrorReason.ERROR_REASON_INVALID_REQUEST)
+                .setMessage("orders is unreadable");
+        node.respond(topics, configs, topics, configs);
+
+        for (CommandRun run :
+                List.of(varve("remote", "release", "-y"), varve("remote", "release", "-y", "-o", "json"))) {
+            assertThat(run.err()).contains("orders is unreadable");
+
+            assertThat(run.exitCode()).isEqualTo(ExitStatus.PARTIAL.code());
+        }
+    }
+
+    @Test
+    void shouldEscapeTheNamesThatComeFromTheStore() {
+        var found = ListRemotePrefixesResponse.newBuilder();
+        found.addPrefixesBuilder().setTopic("a\tb");
+        found.addWritersBuilder().setClusterId("c\td");
+        node.respond(found);
+
+        assertThat(varve("remote", "list").out()).contains("a\\tb", "c\\td");
+    }
+
+    @Test
+    void shouldSayWhatThePurgeOfAWriterDeletes() {
+        assertThat(varve("remote", "purge", "clusters/abc").err()).contains("restore points", "users", "add -y");
+    }
+
+    @Test
     void shouldAskForAdoptionAfterRestoringTheSchemas() {
         var plan = plan();
         var done = progress(RestoreState.RESTORE_STATE_DONE);

@@ -13,8 +13,10 @@ import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
+import io.varve.transport.Revocations;
 import java.net.InetAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -97,6 +99,11 @@ public final class Caller {
     /** The principal and host, as ACLs match them. */
     public ClientPrincipal who() {
         return who;
+    }
+
+    /** Returns the serial numbers of the client's certificate chain. */
+    public List<String> serials() {
+        return credential.chain().stream().map(Revocations::serial).toList();
     }
 
     public Origin origin() {

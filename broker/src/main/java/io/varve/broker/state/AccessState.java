@@ -50,6 +50,9 @@ import org.jspecify.annotations.Nullable;
 public final class AccessState extends MetadataKind {
     public static final String NAME = "access";
 
+    /** Precedes the serial number in the key of a revocation. */
+    public static final String REVOKED = "revoked certificate ";
+
     /** Why a super user is left out (C5), which needs no action. */
     public static final String KEPT_SUPER_USER = "it is a super user of this cluster, and keeps its password";
 
@@ -127,7 +130,7 @@ public final class AccessState extends MetadataKind {
         } else if (record instanceof UserRecord user) {
             return "user " + word(user.user().name());
         } else if (record instanceof RevocationRecord revoked) {
-            return "revoked certificate " + revoked.serial();
+            return REVOKED + revoked.serial();
         } else if (record instanceof EntityConfigRecord role
                 && role.type() == EntityType.ROLE
                 && role.configs().size() == 1) {

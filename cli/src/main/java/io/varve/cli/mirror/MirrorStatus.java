@@ -21,8 +21,8 @@ import picocli.CommandLine.Parameters;
         aliases = {"list", "ls", "describe"},
         description = {
             "Show links with their topics, lag and checkpoint age.",
-            "A checkpoint is a copy of the committed offsets. The exit code is 10 if a link has paused a topic, cannot read its"
-                    + " source or has a checkpoint of five minutes or older, or if the source was written to after a promotion."
+            "A checkpoint is a copy of the committed offsets. The exit code is 10 if a link has paused or skipped a topic, cannot read its"
+                    + " source or has a checkpoint or cluster state of five minutes or older, or if the source was written to after a promotion."
         },
         footer = {"  varve mirror status", "  varve mirror status old --watch", "  varve mirror status old --partitions"
         })

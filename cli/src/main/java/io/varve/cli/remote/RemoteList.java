@@ -36,12 +36,12 @@ final class RemoteList extends ReportCommand {
             boolean isKnown = one.getPartitions() > 0 && !one.hasError();
             table.row(
                     one.getId(),
-                    Table.orDash(one.getTopic()),
+                    Table.orDash(Table.printable(one.getTopic())),
                     state(one),
                     isKnown ? one.getPartitions() : "-",
                     isKnown ? Units.humanBytes(one.getSizeBytes()) : "-",
                     one.hasError() ? "unreadable" : RemoteCommand.when(one.getRestorePointMs()),
-                    Table.orDash(one.getWriter()));
+                    Table.orDash(Table.printable(one.getWriter())));
         }
         return finish(
                 ItemFailures.ofPartialList(found.getPrefixesList().stream()
@@ -56,9 +56,9 @@ final class RemoteList extends ReportCommand {
         Table table = new Table("WRITER", "CLUSTER ID", "RESTORED FROM", "CLUSTER RESTORE POINT", "CONSISTENT POINT");
         found.getWritersList()
                 .forEach(one -> table.row(
-                        one.getId() + (one.getLocal() ? " (this cluster)" : ""),
-                        Table.orDash(one.getClusterId()),
-                        Table.orDash(one.getRestoredFrom()),
+                        Table.printable(one.getId()) + (one.getLocal() ? " (this cluster)" : ""),
+                        Table.orDash(Table.printable(one.getClusterId())),
+                        Table.orDash(Table.printable(one.getRestoredFrom())),
                         RemoteCommand.when(one.getRestorePointMs()),
                         RemoteCommand.when(one.getConsistentPointMs())));
         return found.getWritersCount() == 0 ? "" : "\n" + table.render();

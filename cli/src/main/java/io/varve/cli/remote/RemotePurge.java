@@ -92,7 +92,10 @@ final class RemotePurge extends ReportCommand {
         boolean isInUse = prefix.getState() == RemotePrefixState.REMOTE_PREFIX_STATE_LIVE
                 || prefix.getState() == RemotePrefixState.REMOTE_PREFIX_STATE_RESTORING;
         String what = prefix.getTopic().isEmpty()
-                ? "all objects of prefix " + prefix.getId()
+                ? (prefix.getId().contains("/")
+                                ? "the restore points, users, ACLs and other state in "
+                                : "all objects of prefix ")
+                        + prefix.getId()
                 : "the backup of topic " + Table.printable(prefix.getTopic()) + " (" + prefix.getId() + ", "
                         + Units.humanBytes(prefix.getSizeBytes()) + ")";
         if (isInUse) {

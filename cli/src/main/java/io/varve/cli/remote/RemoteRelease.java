@@ -45,12 +45,19 @@ final class RemoteRelease extends ReportCommand {
                 .map(TopicListing::getName)
                 .toList();
         List<String> held = new ArrayList<>();
+        boolean isPartial = false;
         Table table = new Table("TOPIC", "CLEANUP.POLICY", "RETENTION.MS", "RETENTION.BYTES");
         for (int from = 0; from < names.size(); from += TOPICS_PER_CALL) {
             var request = DescribeTopicConfigsRequest.newBuilder()
                     .addAllTopics(names.subList(from, Math.min(names.size(), from + TOPICS_PER_CALL)));
             for (TopicConfigs topic :
                     calls.call(getDescribeTopicConfigsMethod(), request.build()).getTopicsList()) {
+                if (topic.hasError()) {
+                    isPartial = true;
+                    console()
+                            .note("topic " + topic.getTopic() + " is skipped: "
+                                    + topic.getError().getMessage());
+                }
                 Map<String, String> configs = topic.getConfigsList().stream()
                         .collect(Collectors.toMap(ConfigValue::getName, ConfigValue::getValue));
                 if ("true".equals(configs.get(HOLD))) {
@@ -63,16 +70,19 @@ final class RemoteRelease extends ReportCommand {
                 }
             }
         }
+        int readStatus = (isPartial ? ExitStatus.PARTIAL : ExitStatus.OK).code();
         if (held.isEmpty()) {
-            print(AlterTopicConfigsResponse.getDefaultInstance(), () -> "no topic has a retention hold\n");
-            return ExitStatus.OK.code();
+            print(AlterTopicConfigsResponse.getDefaultInstance(), () -> "found no retention hold\n");
+            return readStatus;
         }
         if (!output.json()) {
             console().print(table.render());
         }
         String plan = "This deletes the records beyond the retention of " + Units.counted(held.size(), "topic") + ".";
-        return confirmation.given(console(), plan)
-                ? new ConfigChangeRequest(held, Map.of(), List.of(HOLD), false).make(calls, output.json(), console())
-                : declined();
+        if (!confirmation.given(console(), plan)) {
+            return declined();
+        }
+        int code = new ConfigChangeRequest(held, Map.of(), List.of(HOLD), false).make(calls, output.json(), console());
+        return code == ExitStatus.OK.code() ? readStatus : code;
     }
 }

@@ -89,7 +89,7 @@ public final class BackupAdmin {
                         ? "requested to end the cluster's restore, and to set backup.enable=true"
                         : "requested to restore page " + request.getPage() + " of the state "
                                 + ClientText.escaped(request.getKind(), TEXT_MAX));
-        return backups().restoreState(request);
+        return backups().restoreState(request, caller.serials());
     }
 
     public CompletableFuture<DescribeRestoresResponse> describe(Caller caller, DescribeRestoresRequest request) {

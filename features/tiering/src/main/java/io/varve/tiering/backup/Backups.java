@@ -161,8 +161,9 @@ public final class Backups implements AutoCloseable {
         return survey(() -> new RestorePlan(bucket, port, random, request).run());
     }
 
-    public CompletableFuture<RestoreClusterStateResponse> restoreState(RestoreClusterStateRequest request) {
-        return survey(() -> ClusterRestore.step(bucket, port, request));
+    public CompletableFuture<RestoreClusterStateResponse> restoreState(
+            RestoreClusterStateRequest request, List<String> callerSerials) {
+        return survey(() -> ClusterRestore.step(bucket, port, request, callerSerials));
     }
 
     public CompletableFuture<DescribeRestoresResponse> describe(DescribeRestoresRequest request) {

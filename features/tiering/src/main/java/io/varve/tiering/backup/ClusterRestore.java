@@ -42,7 +42,7 @@ import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
 /** One request's part in restoring the state of a cluster (O26). All progress is in the {@link RestoreMarker}. <i>Confined to the loop.</i> */
-record ClusterRestore(Bucket bucket, BackupPort port, RestoreNotes notes, boolean force) {
+record ClusterRestore(Bucket bucket, BackupPort port, RestoreNotes notes, boolean force, List<String> callerSerials) {
     private static final String REPEAT = "repeat varve remote restore --cluster --execute with its earlier options";
 
     private RestoreMarker marker() {
@@ -160,8 +160,8 @@ record ClusterRestore(Bucket bucket, BackupPort port, RestoreNotes notes, boolea
     }
 
     static CompletableFuture<RestoreClusterStateResponse> step(
-            Bucket bucket, BackupPort port, RestoreClusterStateRequest request) {
-        var restore = new ClusterRestore(bucket, port, new RestoreNotes(), request.getForce());
+            Bucket bucket, BackupPort port, RestoreClusterStateRequest request, List<String> callerSerials) {
+        var restore = new ClusterRestore(bucket, port, new RestoreNotes(), request.getForce(), callerSerials);
         return restore.catchUp()
                 .thenCompose(current -> restore.step(request.getKind(), request.getPage()))
                 .thenApply(done -> RestoreClusterStateResponse.newBuilder()
@@ -223,6 +223,14 @@ record ClusterRestore(Bucket bucket, BackupPort port, RestoreNotes notes, boolea
     private CompletableFuture<Boolean> put(StateKind kind, List<StateEntry> entries, long deadlineMillis) {
         if (!pending(marker()).contains(kind)) {
             return completedFuture(true);
+        }
+        for (String serial : callerSerials) { // C5
+            if (entries.stream().anyMatch(entry -> entry.getKey().equals(AccessState.REVOKED + serial))) {
+                noteKind(
+                        kind.name(),
+                        "the backup revokes your certificate " + serial + "; repeat the command with another login");
+                return completedFuture(false);
+            }
         }
         return bucket.onLoop(completedFuture(entries).thenCompose(all -> kind.put(all, "")))
                 .thenApply(omitted -> {

@@ -66,7 +66,7 @@ final class RestorePlan {
         this.random = random;
         this.request = RestoreSelection.flatten(request);
         this.isCluster = request.getSource().getCluster();
-        this.cluster = new ClusterRestore(bucket, port, notes, request.getForce());
+        this.cluster = new ClusterRestore(bucket, port, notes, request.getForce(), List.of());
         this.selection = new RestoreSelection(cluster, this.request);
         this.selected = selection.selected;
     }

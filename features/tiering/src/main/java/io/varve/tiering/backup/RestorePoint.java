@@ -84,6 +84,10 @@ record RestorePoint(
         for (Backup backup : ofWriter) {
             if (has(backup)) {
                 missing.remove(backup.newest.getTopic());
+                if (backup.removal != null) {
+                    notes.add("topic " + backup.newest.getTopic()
+                            + " is restored, although it was deleted or untiered after the restore point");
+                }
             } else if (backup.removal == null) {
                 notes.add("topic " + backup.newest.getTopic() + " (" + backup.prefix
                         + ") is left out, because the restore point does not have it; restore it by name");

@@ -51,6 +51,7 @@ class ClusterRestoreTest {
     private final BackupWorld old = withKey(new BackupWorld(1), KEY);
     private int version = 1;
     private int failures;
+    private List<String> serials = List.of();
     private String refusal = AccessState.KEPT_SUPER_USER;
 
     /** Exports the current version, in two pages if it is bulk. */
@@ -86,7 +87,7 @@ class ClusterRestoreTest {
             return CompletableFuture.completedFuture(StatePage.newBuilder()
                     .setNext(ByteString.copyFromUtf8(isBulk() && cursor.isEmpty() ? "more" : ""))
                     .addEntries(StateEntry.newBuilder()
-                            .setKey(SchemaFloor.KEY)
+                            .setKey(isSealed() ? AccessState.REVOKED + "ab" : SchemaFloor.KEY)
                             .setValue(ByteString.copyFromUtf8("" + version)))
                     .build());
         }
@@ -121,16 +122,18 @@ class ClusterRestoreTest {
                 .setSource(RestoreSource.newBuilder().setCluster(true).setWriter(writer));
     }
 
-    private static List<RestoreNote> step(BackupWorld world, String kind, int page) {
-        return world.await(world.backups.restoreState(RestoreClusterStateRequest.newBuilder()
-                        .setKind(kind)
-                        .setPage(page)
-                        .build()))
+    private List<RestoreNote> step(BackupWorld world, String kind, int page) {
+        return world.await(world.backups.restoreState(
+                        RestoreClusterStateRequest.newBuilder()
+                                .setKind(kind)
+                                .setPage(page)
+                                .build(),
+                        serials))
                 .getNotesList();
     }
 
     /** Does what the command does, and returns the notes that need action. */
-    private static List<String> restore(BackupWorld world, String writer) {
+    private List<String> restore(BackupWorld world, String writer) {
         RestoreTopicsResponse plan = world.restore(cluster(writer));
         List<RestoreNote> notes = new ArrayList<>(plan.getNotesList());
         plan.getPendingStateList()
@@ -225,7 +228,7 @@ class ClusterRestoreTest {
         assertThat(restore(next, "")).asString().contains("ACLs are not restored", "sessions is not", "has not ended");
         assertThat(RestoreMarker.of(next.image()).isUnfinished()).isTrue();
         next.await(next.backups.restoreState(
-                RestoreClusterStateRequest.newBuilder().setForce(true).build()));
+                RestoreClusterStateRequest.newBuilder().setForce(true).build(), serials));
         assertThat(restore(next, "")).hasSize(2);
         assertThat(imported).containsExactly("schemas1", "sessions1");
     }
@@ -253,6 +256,28 @@ class ClusterRestoreTest {
         assertThat(restore(next, "")).hasSize(1);
         assertThat(restore(next, "")).isEmpty();
         assertThat(imported).containsExactly("access1");
+    }
+
+    @Test
+    void shouldNotRevokeTheCertificateOfItsCaller() { // C5
+        BackupWorld next = withKey(old.successor(), KEY);
+        serials = List.of("ab");
+        assertThat(restore(next, "")).singleElement().asString().contains("certificate ab");
+        assertThat(imported).doesNotContain("access1");
+
+        serials = List.of("cd");
+        restore(next, "");
+        assertThat(imported).contains("access1");
+    }
+
+    @Test
+    void shouldNameATopicThatWasDeletedAfterThePoint() {
+        old.delete("orders");
+        old.pass(1000);
+
+        assertThat(withKey(old.successor(), KEY).request(cluster("")).getNotesList())
+                .asString()
+                .contains("topic orders is restored, although");
     }
 
     @Test
