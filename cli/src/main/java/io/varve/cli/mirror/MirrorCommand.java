@@ -10,6 +10,7 @@ import picocli.CommandLine.Command;
         description = {
             "Copy topics and committed offsets from Kafka or another Varve cluster.",
             "A link copies topics into read-only mirror topics with the same names and offsets. Promotion makes them writable."
+                    + " With --cluster, a link also copies the users, ACLs and other state of a Varve source."
         },
         subcommands = {
             MirrorCheck.class,

@@ -12,7 +12,8 @@ import picocli.CommandLine.Command;
         name = "remote",
         description = {
             "List, restore and purge the backups in the remote store.",
-            "The store keeps the records, configs and committed offsets of each tiered topic under a prefix. These commands need a super user."
+            "The store keeps the records, configs and committed offsets of each tiered topic under a prefix, and with backup.enable"
+                    + " also the state of the cluster. These commands need a super user."
         },
         subcommands = {RemoteList.class, RemoteRestore.class, RemoteRelease.class, RemotePurge.class},
         footer = {
