@@ -68,6 +68,10 @@ final class Bucket {
         }
     }
 
+    boolean isHidden(String key) {
+        return hidden.contains(key);
+    }
+
     private @Nullable Content visible(String key) {
         return hidden.contains(key) ? null : objects.get(key);
     }

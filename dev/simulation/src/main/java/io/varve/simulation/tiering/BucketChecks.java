@@ -148,7 +148,8 @@ final class BucketChecks implements Bucket.Watcher {
         List<Batch> batches = new ArrayList<>();
         manifest.getEntriesList().forEach(entry -> load(directory, entry, keys, batches));
         batches.removeIf(batch -> batch.endOffset() <= manifest.getLogStartOffset());
-        Backup source = before == null && prefix.number() == 0
+        boolean isFirst = before == null || isCopiedAgain(directory, log, before.manifest(), manifest);
+        Backup source = isFirst && prefix.number() == 0
                 ? log.topic
                         .restore()
                         .map(restore -> versions.get(
@@ -228,6 +229,13 @@ final class BucketChecks implements Bucket.Watcher {
                 && manifest.getSequence() == 1
                 && manifest.getLogStartOffset() > 0
                 && manifest.getLogStartOffset() <= log.requestedTrim;
+    }
+
+    /** O18: a restore that repeats its copy writes the manifest again, with new markers, if the store has lost the first one. */
+    private boolean isCopiedAgain(String directory, TierLog log, Manifest before, Manifest now) {
+        return log.topic.isRestoring()
+                && checks.bucket.isHidden(Keys.manifest(directory))
+                && describe(now).equals(describe(before));
     }
 
     private void checkOrder(TierLog log, Manifest before, Manifest now) {

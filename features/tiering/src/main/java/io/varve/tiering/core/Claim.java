@@ -76,13 +76,14 @@ final class Claim {
      * Completes with the offset to which the local log must be reset, or {@link RemoteLog#NO_RESET}. It can fail with a {@link Conflict}.
      *
      * @param onRead receives the manifest before it is compared
+     * @param onMissing runs as soon as the store has answered that there is none
      */
-    CompletableFuture<Long> run(Consumer<Manifest> onRead) {
+    CompletableFuture<Long> run(Consumer<Manifest> onRead, Runnable onMissing) {
         return manifests
                 .read()
                 .handle((manifest, failure) -> {
                     if (failure != null) {
-                        return withoutManifest(failure);
+                        return withoutManifest(failure, onMissing);
                     }
                     onRead.accept(manifest);
                     return compare(manifest);
@@ -90,7 +91,7 @@ final class Claim {
                 .thenCompose(Function.identity());
     }
 
-    private CompletableFuture<Long> withoutManifest(Throwable failure) {
+    private CompletableFuture<Long> withoutManifest(Throwable failure, Runnable onMissing) {
         StoreException cause = StoreException.of(failure);
         if (cause.kind() == StoreException.Kind.CORRUPT) {
             throw new Conflict(Conflict.Kind.UNREADABLE, String.valueOf(cause.getMessage()));
@@ -98,6 +99,11 @@ final class Claim {
         if (cause.kind() != StoreException.Kind.NOT_FOUND) {
             throw new CompletionException(cause);
         }
+        onMissing.run();
+        return create();
+    }
+
+    private CompletableFuture<Long> create() {
         long start = local.startOffset();
         return start == 0
                 ? create(start, false)
@@ -116,7 +122,8 @@ final class Claim {
                         "the manifest " + manifests.key() + " is missing from the remote store" + remedy(start));
             }
             Manifest.Builder created = Manifest.newBuilder().setRewrittenAtMs(node.loop.nowMillis());
-            return commit(created, start);
+            // O4: a local deletion that was already running may have removed the last copy of some records.
+            return local.startOffset() == start ? commit(created, start) : create();
         });
     }
 

@@ -263,13 +263,20 @@ final class TierCore implements RemoteLog {
 
     private CompletableFuture<Void> claim() {
         return new Claim(manifests, expiry, () -> decidedStart, trimOffset(), !reconciled.isDone())
-                .run(found -> {
-                    isClaimed &= found.getEndOffset() >= status.endOffset(); // O6
-                    if (!isClaimed) { // Readers need no claim.
-                        remember(found);
-                    }
-                })
+                .run(
+                        found -> {
+                            isClaimed &= found.getEndOffset() >= status.endOffset(); // O6
+                            if (!isClaimed) { // Readers need no claim.
+                                remember(found);
+                            }
+                        },
+                        this::dropClaim)
                 .thenAccept(reconciled::complete);
+    }
+
+    private void dropClaim() {
+        isClaimed = false; // O6
+        publish();
     }
 
     /** O7: commits the log start that trims and retention call for. The sweep then deletes the objects. */

@@ -206,6 +206,37 @@ class ClaimTest extends TieringFixture {
     }
 
     @Test
+    void shouldStopLocalRetentionWhileItReplacesAMissingManifest() { // O6
+        assertThat(listingAnEmptiedPrefix().status().isClaimed()).isFalse();
+    }
+
+    @Test
+    void shouldNotReplaceAMissingManifestIfTheLocalStartMovesDuringTheClaim() { // O4
+        RemoteLog remote = listingAnEmptiedPrefix();
+
+        first.start = 8;
+        store.resume();
+        pass(INTERVAL_MILLIS);
+
+        assertThat(store.objects()).doesNotContainKey(MANIFEST);
+        assertThat(remote.status().conflict()).contains("is missing");
+    }
+
+    /** Returns a leader whose claim has found no manifest, and waits for the listing. */
+    private RemoteLog listingAnEmptiedPrefix() {
+        RemoteLog remote = lead(first);
+        store.objects().clear();
+        store.hold();
+        first.append(4, 1);
+        for (int read = 0; read < 2; read++) { // The upload reads the manifest, and then the claim does.
+            pass(INTERVAL_MILLIS);
+            assertThat(store.runOne()).isTrue();
+            loop.runUntilIdle();
+        }
+        return remote;
+    }
+
+    @Test
     void shouldReportThatTheOnlyCopyOfRecordsHasVanished() {
         RemoteLog remote = lead(first);
         first.start = 8;
