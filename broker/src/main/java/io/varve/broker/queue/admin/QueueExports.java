@@ -86,9 +86,13 @@ record QueueExports(QueueCluster cluster, Caller caller) {
                     .orElse(0);
             boolean isUnchecked = one.getCheckedEpoch() > 0 && one.getCheckedEpoch() < uncleanEpoch;
             var progress = new QueueProgress(one.getProgress()).within(isUnchecked ? 0 : Long.MAX_VALUE);
-            offsets.put(
-                    new NamedPartition(topic.name(), state.getPartition()),
-                    new Offset(state.getFirstUnfinishedOffset(), "", false, progress));
+            long start = state.getFirstUnfinishedOffset();
+            var notice = topic.dataLoss().get(state.getPartition());
+            if (isUnchecked && notice != null && notice.loss().firstOffsetAtRisk() < start) { // Q24
+                start = notice.loss().firstOffsetAtRisk();
+                progress = QueueProgress.unknown();
+            }
+            offsets.put(new NamedPartition(topic.name(), state.getPartition()), new Offset(start, "", false, progress));
         }
         return offsets;
     }

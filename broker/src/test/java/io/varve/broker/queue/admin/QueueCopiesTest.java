@@ -19,7 +19,10 @@ import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.queue.QueueSession;
 import io.varve.group.GroupClient;
 import io.varve.group.machine.KafkaCaller;
+import io.varve.metadata.image.DataLoss;
 import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.LossEstimate;
+import io.varve.metadata.image.MetadataRecord.DataLossRecord;
 import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRemoteRecord;
@@ -196,6 +199,26 @@ class QueueCopiesTest {
 
     @Test
     void shouldNotTrustFinishedRecordsAfterAnUncleanElection() { // Q18
+        electUncleanly();
+
+        assertThat(copy(read(east), west, 1_002)).contains("only a part of its state");
+        assertThat(west.first().getLag()).isEqualTo(1_002);
+    }
+
+    @Test
+    void shouldNotCopyAStartOffsetAboveTheRecordsThatAnElectionMayHaveReplaced() { // Q24
+        work(east, 2, 0, 0);
+        electUncleanly();
+        var notice = new DataLoss(0, 0, 1, east.first().getLeaderEpoch(), 1, new LossEstimate(501, 501, 0));
+        east.node.image.plus(new DataLossRecord(TestDataPlane.TOPIC, notice));
+
+        String skipped = copy(read(east), west, 1_002);
+
+        assertThat(take(west.worker(), 1)).containsExactly(501L);
+        assertThat(skipped).contains("only a part of its state");
+    }
+
+    private void electUncleanly() {
         PartitionImage old =
                 east.node.image.get().partition(TestDataPlane.TOPIC, 0).orElseThrow();
         int epoch = old.leaderEpoch() + 1;
@@ -211,9 +234,6 @@ class QueueCopiesTest {
                         1,
                         old.durability(),
                         epoch)));
-
-        assertThat(copy(read(east), west, 1_002)).contains("only a part of its state");
-        assertThat(west.first().getLag()).isEqualTo(1_002);
     }
 
     @Test

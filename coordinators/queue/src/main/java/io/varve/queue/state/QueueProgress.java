@@ -63,6 +63,12 @@ public record QueueProgress(ByteString bytes) {
         return packer.finish();
     }
 
+    /** Returns a partial state in which every record from the start offset on is new. */
+    public static QueueProgress unknown() {
+        return new QueueProgress(
+                PackedQueueState.newBuilder().setPartial(true).build().toByteString());
+    }
+
     public boolean isEmpty() {
         return bytes.isEmpty();
     }
