@@ -41,6 +41,7 @@ import software.amazon.awssdk.retries.api.RetryStrategy;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
+import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
@@ -192,13 +193,14 @@ final class S3Store implements BlockingStore {
         }
     }
 
+    /** It does not use HEAD, whose failures have no reason. */
     private boolean exists(String key) {
         try {
-            client.headObject(request -> request.bucket(bucket).key(root + key));
+            client.getObjectAsBytes(
+                    request -> request.bucket(bucket).key(root + key).range("bytes=0-0"));
             return true;
-        } catch (S3Exception e) {
-            return e.statusCode()
-                    != 404; // A response to HEAD has no reason, so the write is left to report other failures.
+        } catch (NoSuchKeyException e) {
+            return false;
         }
     }
 
