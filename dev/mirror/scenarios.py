@@ -107,12 +107,12 @@ def copy_remote_records(run: Run, options: argparse.Namespace) -> None:
     varve.mirror("create", "old", "--topics", "*", "--no-wait")
 
     def is_waiting() -> bool:
-        status = varve.mirror("status", "old", succeeds=None, shown=False)
+        status = varve.mirror("status", "old", "--partitions", succeeds=None, shown=False)
         require("MISSING_TAIL" not in status, f"the link takes remote records for missing: {status}")
         return "remote.fetch.max.wait.ms" in status
 
     run.wait("the link to name the remote store", is_waiting, interval=5)
-    varve.mirror("status", "old", succeeds=None)
+    varve.mirror("status", "old", "--partitions", succeeds=None)
     kafka.stop()
     write_properties(kafka.directory / "1/server.properties", kafka.settings(1) | kafka.tiered_storage())
     kafka.start()

@@ -10,7 +10,7 @@ import signal
 import time
 import urllib.request
 
-from cluster import HOME, HOST
+from cluster import HOME, HOST, VARVE
 from manual import Procedure
 from stores import MockS3, SeaweedFS, TieredVarve, directory_settings
 from systems import Refused, Run, require, start
@@ -113,6 +113,7 @@ def restore_point_ms(varve: TieredVarve, selection: str) -> int:
 
 def wipe_and_restore(run: Run, options: argparse.Namespace) -> None:
     store, varve = SeaweedFS(run), TieredVarve(run, "Varve", options.nodes)
+    varve.launcher = options.before or VARVE
     varve.launch(store.settings)
     store.await_ready()
     start(run, varve)
@@ -130,8 +131,11 @@ def wipe_and_restore(run: Run, options: argparse.Namespace) -> None:
     wiped_ms = int(time.time() * 1000)
     varve.wipe()
     run.say(f"wiped all nodes after {run.ask('write-abandon', varve.bootstrap)} acknowledged records")
+    varve.launcher = VARVE
     varve.launch(store.settings)
     varve.await_ready()
+    if options.before:
+        mentions(varve.shell("varve remote restore --all --consistent", succeeds=False), "NO_RESTORE_POINT")
     cluster = Procedure(RUNBOOK, "Restore only the topics", varve, {})
     cluster.run(2)
     old_id = re.search(r"[\w-]{22}\.0", cluster.run(4))[0]
