@@ -125,14 +125,14 @@ public final class BackupKey {
         Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
         cipher.init(
                 mode,
-                new SecretKeySpec(derive(line, "varve backup key"), "AES"),
+                new SecretKeySpec(derive(line, "varve.backup.key"), "AES"),
                 new GCMParameterSpec(TAG_BYTES * Byte.SIZE, header, NONCE_AT, HEADER_BYTES - NONCE_AT));
         cipher.updateAAD(page.toBuilder().clearEntries().clearSealed().build().toByteArray());
         return cipher;
     }
 
     private static long id(String line) {
-        return ByteBuffer.wrap(derive(line, "varve backup key id")).getLong();
+        return ByteBuffer.wrap(derive(line, "varve.backup.key.id")).getLong();
     }
 
     private static byte[] derive(String line, String purpose) {

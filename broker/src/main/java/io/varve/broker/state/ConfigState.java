@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.state;
 
-import io.varve.broker.Broker;
+import io.varve.broker.admin.AdminOperations;
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.group.GroupOperations;
+import io.varve.broker.queue.QueueOperations;
 import io.varve.broker.security.AuditLog;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.Controller;
@@ -26,6 +28,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -46,11 +49,22 @@ public final class ConfigState extends MetadataKind {
             ClusterConfigCatalog.HEALING_REBALANCE,
             ClusterConfigCatalog.HEALING_RATE);
 
-    private final Broker broker;
+    private final AdminOperations admin;
+    private final GroupOperations groups;
+    private final QueueOperations queues;
 
-    public ConfigState(Broker broker, Controller controller, AuditLog audit, Executor calls) {
-        super(broker.image(), controller, audit, calls);
-        this.broker = broker;
+    public ConfigState(
+            Supplier<MetadataImage> image,
+            AdminOperations admin,
+            GroupOperations groups,
+            QueueOperations queues,
+            Controller controller,
+            AuditLog audit,
+            Executor calls) {
+        super(image, controller, audit, calls);
+        this.admin = admin;
+        this.groups = groups;
+        this.queues = queues;
     }
 
     /** Returns whether copies include the cluster's value of this config. */
@@ -135,8 +149,7 @@ public final class ConfigState extends MetadataKind {
             return alter(change, List.of(entity)).command().get();
         }
         // This refuses a default that does not fit this cluster, such as more replicas than it has nodes.
-        return broker.admin()
-                .configs()
+        return admin.configs()
                 .clusterConfigChanges(Caller.cluster())
                 .submit(AlterClusterConfigsRequest.newBuilder()
                         .putAllSet(entity.configs())
@@ -153,7 +166,7 @@ public final class ConfigState extends MetadataKind {
         }
         var command = new AlterGroupConfigs(queue, AlterGroupConfigs.Mode.REPLACE, changes(change, config.values()));
         if (change.removes()) { // X27: the link deletes an unused queue as a whole.
-            return broker.queues().admin().copies().read(queue).thenCompose(here -> {
+            return queues.admin().copies().read(queue).thenCompose(here -> {
                 if (here.hasMembers()
                         || !here.offsets().isEmpty()
                         || !here.problem().isEmpty()) {
@@ -164,8 +177,6 @@ public final class ConfigState extends MetadataKind {
         }
         return exists
                 ? controller.alterGroupConfigs(command)
-                : broker.groups()
-                        .requireNoConsumerGroup(queue)
-                        .thenCompose(free -> controller.alterGroupConfigs(command));
+                : groups.requireNoConsumerGroup(queue).thenCompose(free -> controller.alterGroupConfigs(command));
     }
 }

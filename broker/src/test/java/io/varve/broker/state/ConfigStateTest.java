@@ -32,7 +32,10 @@ class ConfigStateTest {
 
     private static StateKind kind(TestBroker node) {
         return new ConfigState(
-                node.broker,
+                node.broker.image(),
+                node.broker.admin(),
+                node.broker.groups(),
+                node.broker.queues(),
                 new Controller(
                         command -> CompletableFuture.completedFuture(node.image.apply(command)),
                         node.image,

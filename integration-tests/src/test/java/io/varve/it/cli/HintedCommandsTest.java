@@ -83,7 +83,8 @@ class HintedCommandsTest {
             } else if (PROSE.contains(word)) {
                 break;
             } else if (option.matches("--?[a-zA-Z][\\w-]*")) {
-                if (!spec.optionsMap().containsKey(option)) {
+                if (!spec.optionsMap().containsKey(option)
+                        && !spec.negatedOptionsMap().containsKey(option)) {
                     return Optional.of("there is no option " + option);
                 }
                 inArguments = true;

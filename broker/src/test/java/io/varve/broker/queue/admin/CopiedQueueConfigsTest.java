@@ -23,7 +23,10 @@ class CopiedQueueConfigsTest {
             west.create();
             var image = west.cluster.image;
             StateKind configs = new ConfigState(
-                    west.cluster.broker,
+                    west.cluster.broker.image(),
+                    west.cluster.broker.admin(),
+                    west.cluster.broker.groups(),
+                    west.cluster.broker.queues(),
                     new Controller(
                             command -> CompletableFuture.completedFuture(image.apply(command)),
                             image,

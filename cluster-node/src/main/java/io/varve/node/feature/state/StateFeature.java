@@ -18,7 +18,15 @@ public record StateFeature(FeatureContext node) implements Feature {
 
     @Override
     public void serve(Broker broker) {
-        node.state().add(new ConfigState(broker, node.controller(), node.audit(), node.calls()));
+        node.state()
+                .add(new ConfigState(
+                        broker.image(),
+                        broker.admin(),
+                        broker.groups(),
+                        broker.queues(),
+                        node.controller(),
+                        node.audit(),
+                        node.calls()));
         var request = DescribeCertificatesRequest.getDefaultInstance();
         node.state()
                 .add(new AccessState(
