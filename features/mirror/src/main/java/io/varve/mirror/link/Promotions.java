@@ -120,6 +120,8 @@ record Promotions(TaskState state, PromoteMirrorRequest request) {
         // to them skips nothing.
         return run.await(task().port().offsets(partitions, Source.OffsetKind.HIGH_WATERMARK))
                 .thenCompose(found -> {
+                    // The link may have been deleted meanwhile.
+                    LinkDescriptions.require(task().port().image(), task().name());
                     SortedMap<NamedPartition, Long> ends = Task.byPartition(partitions, found);
                     PromoteMirrorResponse.Builder response = response(ends);
                     if (!isOfGroup()) {

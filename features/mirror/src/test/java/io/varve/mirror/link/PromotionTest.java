@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.varve.broker.checkpoint.NamedPartition;
 import io.varve.broker.checkpoint.OffsetCopy;
+import io.varve.broker.error.BrokerException;
 import io.varve.group.GroupConflicts;
 import io.varve.group.GroupSettings;
 import io.varve.metadata.command.MirrorCommand;
@@ -290,6 +291,20 @@ class PromotionTest {
                 .extracting(topic -> topic.getPartitions(0).getEndOffset())
                 .containsExactly(100L, 300L, 100L);
         assertThat(world.image().mirrorTopics(LINK)).isEmpty();
+    }
+
+    @Test
+    void shouldRefuseAForcedPromotionWhoseLinkIsDeletedMeanwhile() {
+        var result = start(request().setForce(true));
+        var topics = world.image().mirrorTopics(LINK).stream()
+                .map(topic -> new MirrorCommand.TopicToPromote(topic.id(), List.of(), List.of()))
+                .toList();
+        world.apply(new MirrorCommand.Promote(LINK, MirrorCommand.ANY_VERSION, topics, List.of(), 1));
+        world.apply(new MirrorCommand.DeleteLink(LINK));
+        world.run(1);
+
+        assertThat(result).isDone();
+        assertThat(catchThrowable(result::join)).hasCauseInstanceOf(BrokerException.class);
     }
 
     @Test
