@@ -69,7 +69,8 @@ final class ReadChecks {
                 aborting.remove(batch.producerId());
             } else if (batch.kind() == Kind.TRANSACTIONAL && checks.isOutcomeChecked(log, batch)) {
                 Kind seen = aborting.contains(batch.producerId()) ? Kind.ABORT : Kind.COMMIT;
-                if (seen != history.outcome(batch.baseOffset())) {
+                Kind marker = history.outcome(batch.baseOffset());
+                if (seen != (marker == null ? log.uploadedOutcomes.get(batch.baseOffset()) : marker)) {
                     fail(
                             log,
                             "delivers " + batch + " with the aborted ranges " + aborted + ", but its marker is "

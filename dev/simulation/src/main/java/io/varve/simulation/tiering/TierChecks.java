@@ -373,6 +373,11 @@ public final class TierChecks implements UserLogs.Observer, UserLogs.Tiers {
                     log,
                     "resets its log to offset " + offset + " and gives up " + last + ", although it lacks no marker");
         }
+        if (log.topic.mode().isMirror()) {
+            past.undecided()
+                    .forEach(batch ->
+                            log.uploadedOutcomes.computeIfAbsent(batch.baseOffset(), backup.history()::outcome));
+        }
         past.undecided().stream()
                 .filter(batch -> !log.topic.mode().isMirror() || log.topic.isRestoring()) // O20
                 .filter(batch -> batch.endOffset() > backup.startOffset() && isOutcomeChecked(log, batch))

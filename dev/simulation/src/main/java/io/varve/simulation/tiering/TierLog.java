@@ -6,6 +6,7 @@ import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.record.BatchHeader;
 import io.varve.simulation.mirror.Batch;
+import io.varve.simulation.mirror.Batch.Kind;
 import io.varve.storage.LogId;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -61,6 +62,9 @@ final class TierLog {
 
     /** Whether it has ever been something other than a mirror, which has no retention of its own (O20). */
     boolean hadRetention;
+
+    /** By offset, the outcomes of uploaded batches whose markers a reset has lost. A mirror serves them while it copies those markers again (O20). */
+    final Map<Long, Kind> uploadedOutcomes = new HashMap<>();
 
     /** The offset to which a link may have trimmed it (X12). */
     final LongSupplier sourceStart;
