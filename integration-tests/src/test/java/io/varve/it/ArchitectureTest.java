@@ -154,6 +154,7 @@ class ArchitectureTest {
                 "io.varve.mqttcoordinator.*..",
                 "io.varve.mirror.fetch.core..",
                 "io.varve.schemas.core..",
+                "io.varve.broker.pubsub.member..",
                 PRODUCER_CORE,
                 MEMBER_CORE,
                 WORKER_CORE

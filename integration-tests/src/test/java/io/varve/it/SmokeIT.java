@@ -3,6 +3,9 @@ package io.varve.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
 import io.varve.client.Delivery;
 import io.varve.client.Isolation;
 import io.varve.client.NewTopic;
@@ -18,6 +21,11 @@ import io.varve.it.kafka.KafkaStrings;
 import io.varve.it.mqtt.Device;
 import io.varve.it.process.ClusterProcesses;
 import io.varve.proto.Ports;
+import io.varve.proto.v1.ConsumeRequest;
+import io.varve.proto.v1.OpenPublisherRequest;
+import io.varve.proto.v1.PubSubServiceGrpc;
+import io.varve.proto.v1.PublishRequest;
+import io.varve.proto.v1.PublishResponse;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -138,6 +146,45 @@ class SmokeIT {
                 .isNotEqualTo(id);
         assertThat(RestSchemas.register(nodes.files(3).schemaRegistryUrl(), "cities-value", "string"))
                 .isEqualTo(id);
+    }
+
+    @Test
+    void shouldStoreARequestOnceThroughEveryNodeAndDeliverItToAStreamOnAnyNode() throws Exception {
+        client.admin().createTopic(NewTopic.of("plain", 3, 3)).join();
+        List<ManagedChannel> channels = IntStream.rangeClosed(1, 3)
+                .mapToObj(id -> NettyChannelBuilder.forAddress(
+                                "127.0.0.1", nodes.files(id).publicPort())
+                        .usePlaintext()
+                        .build())
+                .toList();
+        try {
+            var stubs =
+                    channels.stream().map(PubSubServiceGrpc::newBlockingV2Stub).toList();
+            var open = OpenPublisherRequest.newBuilder().setTopic("plain").build();
+            var request = PublishRequest.newBuilder().setTopic("plain");
+            request.setToken(stubs.get(0).openPublisher(open).getToken());
+            List<String> keys = List.of("a", "b", "c", "d", "e", "f");
+            keys.forEach(key -> request.addRecordsBuilder().setKey(ByteString.copyFromUtf8(key)));
+
+            PublishResponse first = stubs.get(0).publish(request.build());
+            assertThat(stubs.get(1).publish(request.build()).getResultsList()).isEqualTo(first.getResultsList());
+            assertThat(stubs.get(2).publish(request.build()).getResultsList()).isEqualTo(first.getResultsList());
+
+            var stream = stubs.get(1).consume();
+            stream.write(ConsumeRequest.newBuilder()
+                    .setGroup("plain")
+                    .addTopics("plain")
+                    .build());
+            List<String> read = new ArrayList<>();
+            while (read.size() < keys.size()) {
+                stream.read()
+                        .getRecordsList()
+                        .forEach(record -> read.add(record.getKey().toStringUtf8()));
+            }
+            assertThat(read).containsExactlyInAnyOrderElementsOf(keys);
+        } finally {
+            channels.forEach(ManagedChannel::shutdownNow);
+        }
     }
 
     @Test

@@ -21,6 +21,7 @@ import io.varve.replication.Append;
 import io.varve.replication.CoordinatorCheck;
 import io.varve.replication.Partition;
 import io.varve.replication.producer.InternalProducers;
+import io.varve.replication.producer.PublisherIds;
 import io.varve.storage.Chunk;
 import io.varve.storage.LogId;
 import io.varve.transport.ProduceBatch;
@@ -151,7 +152,9 @@ public final class Appender implements AutoCloseable {
     /** Appends one batch. It takes over the batch's buffer in every case, and reports every failure through {@code pending}. */
     public void append(TopicAccess topic, ProduceBatch batch, AppendOptions options, PendingAppend pending) {
         pending.appender = this;
-        pending.client = topics.caller().applicationHash();
+        if (pending.client == 0) {
+            pending.client = topics.caller().applicationHash();
+        }
         ByteBuf bytes = batch.batch();
         CoordinatorCheck coordinatorCheck;
         try {
@@ -216,7 +219,7 @@ public final class Appender implements AutoCloseable {
     }
 
     /** Charges a unary request, which has no stream that the node could stop reading. Returns the action that releases it. */
-    Runnable chargeOrRefuse(int bytes) {
+    public Runnable chargeOrRefuse(int bytes) {
         if (plane.produceBudget.usedBytes() >= plane.produceBudget.limitBytes()) {
             throw overBudget();
         }
@@ -260,8 +263,10 @@ public final class Appender implements AutoCloseable {
         ByteBuffer bytes = batch.batch().nioBuffer();
         plane.writer().check(partition, bytes, pending);
         long producerId = BatchHeader.producerId(bytes, 0);
-        // P57: an internal id could never be evicted. X7: a copied one is not checked for duplicates.
-        if ((path != null && InternalProducers.contains(producerId)) || BatchCopy.isCopiedProducer(producerId)) {
+        // P57: an internal id could never be evicted. P70: a publisher's id belongs to one principal.
+        // X7: a copied one is not checked for duplicates.
+        boolean isNodesOwn = InternalProducers.contains(producerId) || PublisherIds.contains(producerId);
+        if ((path != null && isNodesOwn) || BatchCopy.isCopiedProducer(producerId)) {
             throw refused(
                     ErrorReason.ERROR_REASON_INVALID_RECORD,
                     partition,

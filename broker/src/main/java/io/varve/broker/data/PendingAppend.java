@@ -19,6 +19,7 @@ public abstract class PendingAppend extends PartitionWriter.Write {
 
     long expectedEndOffset = Append.ANY_OFFSET;
 
+    /** The application that sent the batch (P57); 0 until it is known. */
     int client;
 
     /** The batch is as durable as its acks asked for. */

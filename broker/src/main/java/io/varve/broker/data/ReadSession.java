@@ -57,6 +57,7 @@ public final class ReadSession implements AutoCloseable {
     private final Set<ReadHandle> waiting = new LinkedHashSet<>(); // demanded, and paused or about to read
     private long unsentBytes; // read, and not yet handed to the transport
     private long unflushedBytes; // handed to the transport, and not yet taken by the socket
+    private Runnable onRoom = () -> {};
     private long progressNanos;
     private boolean isStallCheckSet;
     private boolean isQuotaTimerSet;
@@ -68,7 +69,10 @@ public final class ReadSession implements AutoCloseable {
         this.topics = new TopicResolver(plane.lookup, Operation.OPERATION_READ, caller);
         this.onStall = onStall;
         this.redirects = new Redirects(plane.redirectEntries);
-        this.account = budget.open(topics::caller, this::resumeFirst);
+        this.account = budget.open(topics::caller, () -> {
+            resumeFirst();
+            onRoom.run();
+        });
     }
 
     /** Sets the client of the following reads, for protocols whose connections can log in again. */
@@ -158,6 +162,18 @@ public final class ReadSession implements AutoCloseable {
         synchronized (budget) {
             return unsentBytes >= unsentBytesMax()
                     || (!budget.isPlentiful() && (account.heldBytes() >= shareBytes() || budget.isContended()));
+        }
+    }
+
+    /**
+     * Returns how many more bytes of responses that are not deliveries the session may hold.
+     *
+     * @param onRoom runs under the budget's lock some time after a result of 0, and possibly later again; it must only enqueue
+     */
+    public long roomBytes(long heldBytesMax, Runnable onRoom) {
+        synchronized (budget) {
+            this.onRoom = onRoom;
+            return isClosed ? 0 : account.admit(heldBytesMax, shareBytes());
         }
     }
 

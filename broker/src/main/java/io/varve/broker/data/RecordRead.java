@@ -7,6 +7,7 @@ import io.varve.broker.error.Refusals;
 import io.varve.broker.peer.LeaderRouter.Effect;
 import io.varve.broker.peer.LeaderRouter.Route;
 import io.varve.broker.security.Caller;
+import io.varve.proto.internal.v1.ForwardConsumeRequest;
 import io.varve.proto.internal.v1.ForwardReadRequest;
 import io.varve.proto.internal.v1.ForwardReadResponse;
 import io.varve.proto.v1.Error;
@@ -84,7 +85,7 @@ final class RecordRead implements ReadHandle.Listener {
         boolean forward = !request.hasAllowForward() || request.getAllowForward();
         Route route = plane.router().toPartition(name, request.getPartition(), forward);
         CompletableFuture<ReadResponse> read = route.isLocal()
-                ? new RecordRead(session, request).local(caller, topic, request)
+                ? new RecordRead(session, request).local(caller, topic, request, 0, Append.ANY_EPOCH)
                 : route.forward(
                                 ForwardReadRequest.newBuilder()
                                         .setRequest(request)
@@ -103,7 +104,16 @@ final class RecordRead implements ReadHandle.Listener {
                 plane.resources().calls());
     }
 
-    private CompletableFuture<ReadResponse> local(Caller caller, TopicAccess topic, ReadRequest request) {
+    /** Reads on this node for a consumer that knows leader epochs (P32). It throws as {@link #start} does. */
+    static CompletableFuture<ReadResponse> startForMember(
+            ReadSession session, Caller caller, TopicAccess topic, ForwardConsumeRequest request) {
+        ReadRequest read = request.getRead();
+        return new RecordRead(session, read)
+                .local(caller, topic, read, request.getLastReadEpoch(), request.getLeaderEpoch());
+    }
+
+    private CompletableFuture<ReadResponse> local(
+            Caller caller, TopicAccess topic, ReadRequest request, int lastReadEpoch, int leaderEpoch) {
         if (offset < 0) {
             throw invalid("offset must be 0 or more, but is " + offset);
         }
@@ -111,7 +121,8 @@ final class RecordRead implements ReadHandle.Listener {
             throw invalid("max_records, max_bytes and max_wait_ms must be 0 or more, but are " + request.getMaxRecords()
                     + ", " + request.getMaxBytes() + " and " + request.getMaxWaitMs());
         }
-        var wanted = new io.varve.replication.ReadRequest(offset, 0, Append.ANY_EPOCH, maxBytes, maxBytes, isolation);
+        var wanted =
+                new io.varve.replication.ReadRequest(offset, lastReadEpoch, leaderEpoch, maxBytes, maxBytes, isolation);
         ReadHandle opened = session.open(topic, request.getPartition(), wanted, this);
         handle.complete(opened);
         long leftMillis = caller.timeLeft().toMillis();

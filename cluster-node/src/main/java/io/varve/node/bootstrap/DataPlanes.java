@@ -50,6 +50,7 @@ final class DataPlanes {
         metrics.collect(new BudgetMetrics(plane.budgets()));
         base.serve(ForwardGrpcService.of(plane));
         base.serve(ForwardGrpcService.ofConditionalAppends(plane));
+        base.serve(ForwardGrpcService.ofPubSub(plane));
         metrics.collect(new ProducerMetrics(threads.producerMemory()));
         metrics.collect(new RackMetrics(plane.rackTraffic()));
         plane.fetchSessions().chargeTo(node.memory());

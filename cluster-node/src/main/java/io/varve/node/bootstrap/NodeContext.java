@@ -22,6 +22,7 @@ import io.varve.node.partition.PartitionTable;
 import io.varve.node.peer.GrpcPeerCalls;
 import io.varve.node.peer.PeerChannels;
 import io.varve.node.registration.ProducerIdBlocks;
+import io.varve.proto.internal.v1.PubSubForwardServiceGrpc;
 import io.varve.replication.Partition;
 import io.varve.transport.BufferPool;
 import java.time.Duration;
@@ -63,6 +64,9 @@ final class NodeContext implements FeatureContext {
                 base.threads().pace()::committed);
         this.peers =
                 new GrpcPeerCalls(base.nodeId(), node -> base.peers().channels().channel(node, PeerChannels.Use.CALLS));
+        peers.add(
+                PubSubForwardServiceGrpc.getServiceDescriptor(),
+                node -> base.peers().channels().channel(node, PeerChannels.Use.PUB_SUB));
         this.router = new LeaderRouter(peers, base::image);
         this.state = new ClusterState(
                 () -> base.data().directory().identity().clusterId().toString(),

@@ -9,18 +9,21 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.ForwardedRequests;
+import io.varve.broker.data.PubSubLeader;
 import io.varve.broker.data.ReadSession;
 import io.varve.broker.security.Caller;
 import io.varve.grpc.call.Replies;
 import io.varve.grpc.call.ServiceBinder;
+import io.varve.proto.internal.v1.ForwardConsumeResponse;
 import io.varve.proto.internal.v1.ForwardReadResponse;
 import io.varve.proto.internal.v1.ForwardServiceGrpc;
+import io.varve.proto.internal.v1.PubSubForwardServiceGrpc;
 import io.varve.proto.v1.RecordServiceGrpc;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
-/** {@code varve.internal.v1.ForwardService}. */
+/** {@code ForwardService} and {@code PubSubForwardService} of {@code varve.internal.v1}. */
 public final class ForwardGrpcService {
     /** The one method of the public {@code RecordService} that the peer port serves, for forwarded conditional appends. */
     static final ServiceDescriptor CONDITIONAL_APPENDS =
@@ -50,6 +53,24 @@ public final class ForwardGrpcService {
                                     ((ServerCallStreamObserver<ForwardReadResponse>) observer)
                                             .setOnCloseHandler(reads::close);
                                     Replies.send(requests.read(reads, request), observer, calls, reads::close);
+                                }));
+    }
+
+    public static BindableService ofPubSub(DataPlane plane) {
+        PubSubLeader leader = new PubSubLeader(plane);
+        Executor calls = plane.resources().calls();
+        return new ServiceBinder(PubSubForwardServiceGrpc.getServiceDescriptor(), calls)
+                        .peer(
+                                PubSubForwardServiceGrpc.getForwardPublishMethod(),
+                                request -> leader.publish(request, timeout()))
+                        .stream(
+                                PubSubForwardServiceGrpc.getForwardConsumeMethod(),
+                                ServerCalls.asyncUnaryCall((request, observer) -> {
+                                    ReadSession reads = leader.reads();
+                                    ((ServerCallStreamObserver<ForwardConsumeResponse>) observer)
+                                            .setOnCloseHandler(reads::close);
+                                    Replies.send(
+                                            leader.consume(reads, request, timeout()), observer, calls, reads::close);
                                 }));
     }
 

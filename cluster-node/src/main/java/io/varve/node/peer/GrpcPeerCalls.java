@@ -46,7 +46,10 @@ public final class GrpcPeerCalls implements PeerCalls {
             ForwardGrpcService.CONDITIONAL_APPENDS,
             VoteServiceGrpc.getServiceDescriptor());
 
-    private final Map<Class<?>, MethodDescriptor<?, ?>> methods = new ConcurrentHashMap<>();
+    private record Method(
+            MethodDescriptor<?, ?> descriptor, IntFunction<? extends Optional<? extends Channel>> channels) {}
+
+    private final Map<Class<?>, Method> methods = new ConcurrentHashMap<>();
 
     private final int self;
     private final IntFunction<? extends Optional<? extends Channel>> channels;
@@ -60,10 +63,15 @@ public final class GrpcPeerCalls implements PeerCalls {
 
     /** Makes the methods of a service callable. The type of a request selects its method, so no two methods may share one. */
     public void add(ServiceDescriptor service) {
+        add(service, channels);
+    }
+
+    /** As above, for a service whose calls must not share a connection with heartbeats. */
+    public void add(ServiceDescriptor service, IntFunction<? extends Optional<? extends Channel>> ownChannels) {
         for (MethodDescriptor<?, ?> method : service.getMethods()) {
             Class<?> request =
                     ((MethodDescriptor.ReflectableMarshaller<?>) method.getRequestMarshaller()).getMessageClass();
-            if (methods.putIfAbsent(request, method) != null) {
+            if (methods.putIfAbsent(request, new Method(method, ownChannels)) != null) {
                 throw new IllegalArgumentException("two peer methods take a " + request.getSimpleName());
             }
         }
@@ -78,11 +86,12 @@ public final class GrpcPeerCalls implements PeerCalls {
     @SuppressWarnings("unchecked") // The method was found by the request's class.
     public <R extends Message> CompletableFuture<R> call(
             int nodeId, Message request, Class<R> responseType, Duration timeout) {
-        Optional<? extends Channel> channel = channels.apply(nodeId);
+        Method found = Objects.requireNonNull(methods.get(request.getClass()));
+        Optional<? extends Channel> channel = found.channels().apply(nodeId);
         if (channel.isEmpty()) {
             return CompletableFuture.failedFuture(new Unreachable("its address is not known", null));
         }
-        var method = (MethodDescriptor<Message, R>) Objects.requireNonNull(methods.get(request.getClass()));
+        var method = (MethodDescriptor<Message, R>) found.descriptor();
         CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
         CompletableFuture<R> response = new CompletableFuture<>();
         ClientCalls.asyncUnaryCall(channel.get().newCall(method, options), request, new StreamObserver<R>() {

@@ -44,6 +44,8 @@ public final class PeerChannels implements AutoCloseable {
         CATCH_UP,
         CONTROL,
         MQTT,
+        /** The records that a node publishes and consumes for its clients. */
+        PUB_SUB,
         PROGRESS
     }
 

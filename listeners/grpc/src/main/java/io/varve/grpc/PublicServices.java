@@ -10,6 +10,7 @@ import io.varve.broker.history.HistoryQueries;
 import io.varve.grpc.call.ServiceBinder;
 import io.varve.grpc.control.ControlServices;
 import io.varve.grpc.data.DataServices;
+import io.varve.grpc.data.PubSubServices;
 import io.varve.grpc.data.QueueServices;
 import io.varve.grpc.security.LoginGrpcService;
 import io.varve.proto.v1.HistoryServiceGrpc;
@@ -25,6 +26,7 @@ public final class PublicServices {
     private final ControlServices control;
     private final DataServices data;
     private final QueueServices queues;
+    private final PubSubServices pubSub;
     private final List<ServerServiceDefinition> definitions;
 
     /**
@@ -43,6 +45,7 @@ public final class PublicServices {
         control = new ControlServices(broker, workers, calls);
         data = new DataServices(broker.data());
         queues = new QueueServices(broker);
+        pubSub = new PubSubServices(broker);
         BindableService histories = new ServiceBinder(HistoryServiceGrpc.getServiceDescriptor(), calls)
                 .async(HistoryServiceGrpc.getDescribeNodeHistoryMethod(), history::ofNodes)
                 .async(HistoryServiceGrpc.getDescribeTopicHistoryMethod(), history::ofTopics)
@@ -50,7 +53,7 @@ public final class PublicServices {
         BindableService owners = new ServiceBinder(OwnerServiceGrpc.getServiceDescriptor(), calls)
                 .async(OwnerServiceGrpc.getDelegateOwnerMethod(), owner::delegate);
         List<BindableService> own =
-                List.of(new LoginGrpcService(broker.authentication()), queues::definition, histories, owners);
+                List.of(new LoginGrpcService(broker.authentication()), queues::definition, pubSub, histories, owners);
         Stream<BindableService> others =
                 Stream.of(control.services(), own, ofFeatures).flatMap(List::stream);
         definitions = Stream.concat(others.map(BindableService::bindService), data.definitions().stream())
@@ -66,6 +69,7 @@ public final class PublicServices {
         broker.watchers().close();
         data.close();
         queues.close();
+        pubSub.close();
         control.close();
     }
 }

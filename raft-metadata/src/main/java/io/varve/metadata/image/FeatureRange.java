@@ -79,6 +79,9 @@ public record FeatureRange(int min, int max) {
     /** Backups and links of the whole cluster, and consistent restore points. */
     public static final int CLUSTER_COPIES = 13;
 
+    /** From this level on, leaders check the batches of publishers (P70), and serve the peer calls of {@code PubSubService}. */
+    public static final int PUB_SUB = 13;
+
     /** The levels that this release supports. */
     public static final FeatureRange SUPPORTED = new FeatureRange(1, STALLS);
 

@@ -48,6 +48,9 @@ public final class ProducerStates {
             return SequenceVerdict.NEXT;
         }
         ProducerState state = byProducer.get(producerId);
+        if (PublisherIds.contains(producerId)) {
+            return checkPublisher(state, epoch, baseSequence, recordCount);
+        }
         if (state == null) {
             return baseSequence == 0 ? SequenceVerdict.NEXT : unknown(producerId, baseSequence); // P40
         }
@@ -75,6 +78,24 @@ public final class ProducerStates {
                         + ProducerState.plus(baseSequence, recordCount - 1)
                         + " were already appended; the next sequence is " + state.nextSequence())
                 : outOfOrder(producerId, epoch, baseSequence, state.nextSequence());
+    }
+
+    /** P70: the epoch numbers a publisher's requests, and the base sequence is a checksum of the records. */
+    private static SequenceVerdict checkPublisher(
+            @Nullable ProducerState state, short epoch, int checksum, int recordCount) {
+        if (state == null || epoch > state.epoch()) {
+            return SequenceVerdict.NEXT;
+        }
+        int known = epoch == state.epoch() ? state.indexOf(checksum, recordCount) : -1;
+        if (known < 0) {
+            return new SequenceVerdict.Refused(
+                    RejectReason.INVALID_PRODUCER_EPOCH,
+                    epoch == state.epoch()
+                            ? "the token was already used for other records"
+                            : "the token is older than that of a request which is already stored");
+        }
+        long original = state.baseOffset(known);
+        return new SequenceVerdict.Duplicate(original, original + recordCount);
     }
 
     /** Returns whether the log has state that forbids a batch of this epoch to begin at an arbitrary sequence (P40). */
@@ -335,7 +356,9 @@ public final class ProducerStates {
         if (state == null) {
             return 0;
         }
-        highestEvictedId = Math.max(highestEvictedId, state.producerId);
+        if (!PublisherIds.contains(state.producerId)) { // P70: such an id says nothing about those below it.
+            highestEvictedId = Math.max(highestEvictedId, state.producerId);
+        }
         byProducer.remove(state);
         charge();
         return state.chargedBytes();

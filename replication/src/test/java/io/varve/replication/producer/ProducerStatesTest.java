@@ -4,6 +4,7 @@ package io.varve.replication.producer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.varve.record.BatchCopy;
 import io.varve.record.BatchHeader;
 import io.varve.replication.RejectReason;
 import io.varve.replication.TestBatches;
@@ -59,6 +60,30 @@ class ProducerStatesTest {
         append(4, 4, 104);
         assertThat(states.check(PID, EPOCH, 2, 4)).isInstanceOf(SequenceVerdict.Forgotten.class);
         assertRefused(states.check(PID, EPOCH, 4, 5), RejectReason.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    }
+
+    @Test
+    void shouldRecogniseAPublishersBatchByItsEpochAndChecksum() { // P70
+        long publisher = PublisherIds.idFor(-1);
+        assertThat(states.check(publisher, EPOCH, LAST_SEQUENCE, 3)).isEqualTo(SequenceVerdict.NEXT);
+        states.append(publisher, EPOCH, LAST_SEQUENCE, 3, 100, 0);
+        ProducerStates loaded = ProducerStates.decode(states.encode());
+
+        assertThat(loaded.check(publisher, EPOCH, LAST_SEQUENCE, 3)).isEqualTo(new SequenceVerdict.Duplicate(100, 103));
+        assertRefused(loaded.check(publisher, EPOCH, 2, 3), RejectReason.INVALID_PRODUCER_EPOCH);
+        assertRefused(loaded.check(publisher, (short) 1, LAST_SEQUENCE, 3), RejectReason.INVALID_PRODUCER_EPOCH);
+        assertThat(loaded.check(publisher, NEXT_EPOCH, LAST_SEQUENCE, 3)).isEqualTo(SequenceVerdict.NEXT);
+        assertThat(BatchCopy.isCopiedProducer(publisher) || InternalProducers.contains(publisher))
+                .isFalse();
+    }
+
+    @Test
+    void shouldNotTakeOtherProducersForEvictedAfterEvictingAPublisher() { // P40, P70
+        states.append(PublisherIds.idFor(0), EPOCH, 77, 1, 0, 0);
+
+        assertThat(states.evictOldest()).isPositive();
+
+        assertThat(states.highestEvictedId()).isEqualTo(-1);
     }
 
     @Test

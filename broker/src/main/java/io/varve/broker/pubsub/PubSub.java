@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.pubsub;
+
+import io.varve.broker.admin.AutoTopicCreator;
+import io.varve.broker.data.DataPlane;
+import io.varve.broker.data.PubSubLeader;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Futures;
+import io.varve.broker.group.GroupOperations;
+import io.varve.broker.security.Caller;
+import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.machine.FeatureLevels;
+import io.varve.proto.v1.ConsumeRequest;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.OpenPublisherRequest;
+import io.varve.proto.v1.OpenPublisherResponse;
+import io.varve.proto.v1.Outcome;
+import io.varve.proto.v1.PublishRequest;
+import io.varve.proto.v1.PublishResponse;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The operations of {@code PubSubService}. Each takes the {@link Caller} and authorizes it. A method throws a {@link BrokerException} if it refuses
+ * before it starts; after that, its future fails with one. <i>Thread-safe</i>; no method blocks.
+ */
+public final class PubSub {
+    /** Bounds a node's streams and their partitions together. Each partition has one read in flight, and a peer connection carries 10,000 calls. */
+    static final int CONSUMED_MAX = 8_000;
+
+    final DataPlane plane;
+    final GroupOperations groups;
+    final PubSubLeader leader;
+    final Semaphore consumed = new Semaphore(CONSUMED_MAX);
+    private final AutoTopicCreator creator;
+
+    public PubSub(DataPlane plane, GroupOperations groups, AutoTopicCreator creator) {
+        this.plane = plane;
+        this.groups = groups;
+        this.leader = new PubSubLeader(plane);
+        this.creator = creator;
+    }
+
+    public CompletableFuture<OpenPublisherResponse> openPublisher(Caller caller, OpenPublisherRequest request) {
+        caller.authorize(request);
+        requireService();
+        return topics(caller, List.of(request.getTopic()))
+                .thenApply(topics -> OpenPublisherResponse.newBuilder()
+                        .setToken(PublishToken.first(UUID.randomUUID(), topics.get(0))
+                                .encode())
+                        .build());
+    }
+
+    /** It encodes the records on the calling thread. Cancelling the future ends the node's retries. */
+    public CompletableFuture<PublishResponse> publish(Caller caller, PublishRequest request) {
+        caller.authorize(request);
+        requireService();
+        return PublishCall.start(plane, caller, request);
+    }
+
+    /** Starts a member with the first request of its stream. */
+    public ConsumeSession consume(Caller caller, ConsumeRequest first, ConsumeSession.Client client) {
+        caller.authorize(first);
+        requireService();
+        return ConsumeSession.start(this, caller, first, client);
+    }
+
+    private void requireService() {
+        if (plane.progress().isCutOff()) {
+            throw Retries.cutOff(plane, Outcome.OUTCOME_NOT_APPLIED);
+        }
+        FeatureLevels.below(plane.router().image(), FeatureRange.PUB_SUB).ifPresent(refusal -> {
+            throw new BrokerException(BrokerException.errorOf(refusal, Outcome.OUTCOME_NOT_APPLIED));
+        });
+    }
+
+    /** Returns the topics once this node knows them, and creates the missing ones if it may. */
+    CompletableFuture<List<TopicImage>> topics(Caller caller, List<String> names) {
+        return Futures.withBrokerErrors(topics(caller, names, new Retries(plane, caller)));
+    }
+
+    private CompletableFuture<List<TopicImage>> topics(Caller caller, List<String> names, Retries retries) {
+        List<ErrorReason> creating = List.of(ErrorReason.ERROR_REASON_LEADER_NOT_AVAILABLE);
+        return Futures.all(List.copyOf(creator.createMissing(caller, names).values()))
+                .completeOnTimeout(creating, retries.timeLeft().toNanos(), TimeUnit.NANOSECONDS)
+                .thenCompose(outcomes -> {
+                    String missing = names.stream()
+                            .filter(name -> plane.router().image().topic(name).isEmpty())
+                            .findFirst()
+                            .orElse(null);
+                    boolean isCreating = outcomes.containsAll(creating);
+                    if (missing != null && (isCreating || retries.mayLackMetadata()) && retries.mayContinue()) {
+                        return retries.pause()
+                                .thenComposeAsync(
+                                        due -> topics(caller, names, retries),
+                                        plane.resources().calls());
+                    }
+                    if (missing != null && isCreating) {
+                        throw new BrokerException(
+                                creating.get(0),
+                                "topic " + missing + " has not been created yet",
+                                "repeat the same request; if the error persists, run varve cluster health");
+                    }
+                    return CompletableFuture.completedFuture(
+                            names.stream().map(plane.lookup()::topic).toList());
+                });
+    }
+}

@@ -1,0 +1,305 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.pubsub.member;
+
+import io.varve.broker.data.ReadHandle;
+import io.varve.broker.pubsub.member.Cursor.Step;
+import io.varve.proto.internal.v1.ForwardConsumeRequest;
+import io.varve.proto.v1.CommittedOffset;
+import io.varve.proto.v1.ConsumeAck;
+import io.varve.proto.v1.ConsumeResponse;
+import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.FetchOffsetsRequest;
+import io.varve.proto.v1.Isolation;
+import io.varve.proto.v1.OffsetQuery;
+import io.varve.proto.v1.OffsetResult;
+import io.varve.proto.v1.PartitionName;
+import io.varve.proto.v1.ReadRequest;
+import io.varve.proto.v1.ReadResponse;
+import io.varve.proto.v1.StoredRecord;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the start of a member's partitions, reads them and delivers their records within the caller's window.
+ *
+ * <p>No record is buffered. Partitions with a backlog take turns, and reserve a part of the window for each read. The others wait at their leaders
+ * without a reservation. Records that arrive without room for them are dropped, and their partition joins the turns.
+ */
+final class PartitionReads {
+    private static final int WAIT_MILLIS = 10_000;
+    private static final int READ_BYTES_MIN = 32 << 10;
+    private static final int READ_BYTES_MAX = 1 << 20;
+
+    /** In the order of their turns. */
+    final Map<Cursor.Key, Cursor> cursors = new LinkedHashMap<>();
+
+    private final MemberSettings settings;
+    private final Map<String, Integer> partitionsAtStart;
+    private final MemberPorts ports;
+    private final Alarm alarm;
+    private final Consumer<Error> onFailure;
+    private int unacked;
+    private int reserved;
+    private boolean hasWaitingBacklog;
+    private boolean isStopped;
+    private long progressMillis;
+    private long sentMillis;
+
+    /** It follows the size of the responses, so a leader reads little more than it returns, and a stream that stalls early holds little. */
+    private int readBytes = READ_BYTES_MIN;
+
+    /** @param onFailure receives an error that no retry can remove */
+    PartitionReads(
+            MemberSettings settings,
+            Map<String, Integer> partitionsAtStart,
+            MemberPorts ports,
+            Alarm alarm,
+            Consumer<Error> onFailure) {
+        this.settings = settings;
+        this.partitionsAtStart = partitionsAtStart;
+        this.ports = ports;
+        this.alarm = alarm;
+        this.onFailure = onFailure;
+    }
+
+    int unacked() {
+        return unacked;
+    }
+
+    /** Returns since when the caller has had records without acknowledging any. */
+    long progressMillis() {
+        return progressMillis;
+    }
+
+    long sentMillis() {
+        return sentMillis;
+    }
+
+    void stop() {
+        isStopped = true;
+    }
+
+    void send(ConsumeResponse.Builder response) {
+        sentMillis = alarm.nowMillis;
+        ports.send(response.build());
+    }
+
+    /** Returns what is wrong with the acknowledgement, or null. One for a partition that was released repeats an earlier one. */
+    @Nullable
+    String acknowledge(ConsumeAck ack) {
+        if (!settings.topics().contains(ack.getTopic())) {
+            return "the acknowledgement is for the topic \"" + ack.getTopic()
+                    + "\", which this stream does not consume";
+        }
+        Cursor cursor = cursors.get(new Cursor.Key(ack.getTopic(), ack.getPartition()));
+        if (cursor == null || cursor.position < 0) {
+            return null;
+        }
+        if (ack.getOffset() >= cursor.position) {
+            return "the acknowledgement for " + cursor + " has offset " + ack.getOffset()
+                    + ", but only the offsets below " + cursor.position + " were delivered";
+        }
+        unacked -= cursor.unacked;
+        if (cursor.acknowledge(ack)) {
+            progressMillis = alarm.nowMillis;
+        }
+        unacked += cursor.unacked;
+        return null;
+    }
+
+    /** Starts the calls that are due. */
+    void pump() {
+        List<Cursor> unstarted = new ArrayList<>();
+        List<Cursor> unlocated = new ArrayList<>();
+        List<Cursor> behind = new ArrayList<>();
+        for (Cursor cursor : cursors.values()) {
+            if (cursor.hasCallInFlight || cursor.isRevoked || !alarm.isDue(cursor.retryAtMillis)) {
+                continue;
+            }
+            switch (cursor.step) {
+                case FETCH_COMMITTED -> unstarted.add(cursor);
+                case FIND_BEGINNING, FIND_END -> unlocated.add(cursor);
+                case READ -> behind.add(cursor);
+                case WAIT -> read(cursor, readBytes, 0);
+            }
+        }
+        fetchCommitted(unstarted);
+        locate(unlocated);
+        hasWaitingBacklog = false;
+        for (Cursor cursor : behind) {
+            int roomBytes = room() < settings.recordsPerResponse() ? 0 : ports.roomBytes();
+            if (roomBytes == 0) {
+                hasWaitingBacklog = true;
+                return;
+            }
+            cursors.remove(cursor.key);
+            cursors.put(cursor.key, cursor);
+            read(cursor, Math.min(readBytes, roomBytes), settings.recordsPerResponse());
+        }
+    }
+
+    private int room() {
+        return settings.unackedMax() - unacked - reserved;
+    }
+
+    private void fetchCommitted(List<Cursor> unstarted) {
+        if (unstarted.isEmpty()) {
+            return;
+        }
+        // The previous owner's transaction may be about to commit later offsets.
+        var request =
+                FetchOffsetsRequest.newBuilder().setGroup(settings.group()).setRequireStable(true);
+        for (Cursor cursor : unstarted) {
+            cursor.hasCallInFlight = true;
+            request.addPartitions(
+                    PartitionName.newBuilder().setTopic(cursor.key.topic()).setPartition(cursor.key.partition()));
+        }
+        ports.fetchOffsets(
+                request.build(),
+                response -> {
+                    for (int i = 0; i < unstarted.size(); i++) {
+                        startAt(unstarted.get(i), response.getOffsets(i));
+                    }
+                },
+                error -> unstarted.forEach(cursor -> failed(cursor, error)));
+    }
+
+    private void startAt(Cursor cursor, CommittedOffset committed) {
+        cursor.hasCallInFlight = false;
+        if (committed.hasError()) {
+            failed(cursor, committed.getError());
+        } else if (committed.getOffset() >= 0) {
+            cursor.committed = committed.getOffset();
+            cursor.seek(committed.getOffset());
+        } else {
+            // All records of a partition that was added are newer than the stream.
+            boolean isOld = cursor.key.partition() < partitionsAtStart.getOrDefault(cursor.key.topic(), 0);
+            cursor.step = settings.fromEnd() && isOld ? Step.FIND_END : Step.FIND_BEGINNING;
+        }
+    }
+
+    private void locate(List<Cursor> unlocated) {
+        if (unlocated.isEmpty()) {
+            return;
+        }
+        List<OffsetQuery> queries = new ArrayList<>();
+        for (Cursor cursor : unlocated) {
+            cursor.hasCallInFlight = true;
+            var query = OffsetQuery.newBuilder()
+                    .setTopic(cursor.key.topic())
+                    .setPartition(cursor.key.partition())
+                    .setIsolation(settings.isolation());
+            queries.add((cursor.step == Step.FIND_END ? query.setEnd(true) : query.setBeginning(true)).build());
+        }
+        ports.listOffsets(
+                queries,
+                results -> {
+                    for (int i = 0; i < unlocated.size(); i++) {
+                        located(unlocated.get(i), results.get(i));
+                    }
+                },
+                error -> unlocated.forEach(cursor -> failed(cursor, error)));
+    }
+
+    /** A position that retention has passed continues at the beginning, which skips the least. One beyond the end starts as if it were missing. */
+    private void located(Cursor cursor, OffsetResult found) {
+        cursor.hasCallInFlight = false;
+        if (found.hasError()) {
+            failed(cursor, found.getError());
+        } else if (cursor.step == Step.FIND_BEGINNING && settings.fromEnd() && cursor.position > found.getOffset()) {
+            cursor.step = Step.FIND_END;
+        } else {
+            cursor.seek(found.getOffset());
+        }
+    }
+
+    /** @param reservation the records that the read may deliver for certain; 0 for a read that waits for records */
+    private void read(Cursor cursor, int maxBytes, int reservation) {
+        cursor.hasCallInFlight = true;
+        reserved += reservation;
+        ports.read(
+                ForwardConsumeRequest.newBuilder()
+                        .setTopicId(cursor.topicId)
+                        .setLastReadEpoch(cursor.lastReadEpoch) // P32
+                        .setRead(ReadRequest.newBuilder()
+                                .setTopic(cursor.key.topic())
+                                .setPartition(cursor.key.partition())
+                                .setOffset(cursor.position)
+                                .setMaxRecords(settings.recordsPerResponse())
+                                .setMaxBytes(maxBytes)
+                                .setMaxWaitMs(reservation == 0 ? WAIT_MILLIS : 0)
+                                .setIsolation(settings.isolation()))
+                        .build(),
+                response -> {
+                    reserved -= reservation;
+                    cursor.hasCallInFlight = false;
+                    // Without a reservation, a busy partition could take all the room that a backlog waits for.
+                    deliver(cursor, response, reservation == 0 && hasWaitingBacklog ? 0 : room());
+                },
+                error -> {
+                    reserved -= reservation;
+                    readFailed(cursor, error);
+                });
+    }
+
+    private void deliver(Cursor cursor, ReadResponse read, int room) {
+        if (isStopped || cursor.isRevoked) {
+            return;
+        }
+        List<StoredRecord> records = read.getRecordsList().subList(0, Math.min(room, read.getRecordsCount()));
+        boolean isWhole = records.size() == read.getRecordsCount();
+        if (isWhole || !records.isEmpty()) {
+            cursor.advance(records, isWhole ? read.getNextOffset() : last(records) + 1);
+        }
+        long end = settings.isolation() == Isolation.ISOLATION_READ_COMMITTED
+                ? read.getLastStableOffset()
+                : read.getHighWatermark();
+        cursor.step = cursor.position < end ? Step.READ : Step.WAIT;
+        if (records.isEmpty()) {
+            return;
+        }
+        progressMillis = unacked == 0 ? alarm.nowMillis : progressMillis;
+        unacked += records.size();
+        readBytes = (int) Math.max(READ_BYTES_MIN, Math.min(READ_BYTES_MAX, 2L * read.getSerializedSize()));
+        send(ConsumeResponse.newBuilder()
+                .setTopic(cursor.key.topic())
+                .setPartition(cursor.key.partition())
+                .addAllRecords(records)
+                .setAck(ConsumeAck.newBuilder()
+                        .setTopic(cursor.key.topic())
+                        .setPartition(cursor.key.partition())
+                        .setOffset(last(records))));
+    }
+
+    private static long last(List<StoredRecord> records) {
+        return records.get(records.size() - 1).getOffset();
+    }
+
+    private void readFailed(Cursor cursor, Error error) {
+        boolean isTruncated = error.getReason() == ErrorReason.ERROR_REASON_LOG_TRUNCATED;
+        if (!isTruncated && error.getReason() != ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE) {
+            failed(cursor, error);
+            return;
+        }
+        cursor.hasCallInFlight = false;
+        cursor.backOff(alarm.nowMillis);
+        if (cursor.unacked == 0 && isTruncated) {
+            cursor.seek(Long.parseLong(error.getMetadataOrThrow(ReadHandle.END_OFFSET)));
+        } else if (cursor.unacked == 0) {
+            cursor.step = Step.FIND_BEGINNING;
+        }
+    }
+
+    private void failed(Cursor cursor, Error error) {
+        cursor.hasCallInFlight = false;
+        cursor.backOff(alarm.nowMillis);
+        if (!cursor.isRevoked && !StreamMember.isTemporary(error)) {
+            onFailure.accept(error);
+        }
+    }
+}
