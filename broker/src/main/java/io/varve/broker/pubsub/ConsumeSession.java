@@ -164,13 +164,15 @@ public final class ConsumeSession {
 
     /** Runs an event on a call thread, once the member exists. */
     private void post(Consumer<StreamMember> event) {
-        var unused = member.thenRun(() -> {
-            try {
-                plane.resources().calls().execute(() -> run(event));
-            } catch (RejectedExecutionException shuttingDown) {
-                // The stream ends with its connection.
-            }
-        });
+        var unused = member.thenRun(() -> execute(() -> run(event)));
+    }
+
+    private void execute(Runnable task) {
+        try {
+            plane.resources().calls().execute(task);
+        } catch (RejectedExecutionException shuttingDown) {
+            // The stream ends with its connection.
+        }
     }
 
     private synchronized void run(Consumer<StreamMember> event) {
@@ -272,14 +274,16 @@ public final class ConsumeSession {
                             .build();
             int bytes = kept.getSerializedSize();
             memory.sending(bytes);
-            post(core -> {
+            execute(() -> {
                 memory.flushed(bytes);
-                Error denial = caller.denial(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, request.getTopic());
-                if (denial == null) {
-                    answered.accept(kept);
-                } else {
-                    failed.accept(denial);
-                }
+                run(core -> {
+                    Error denial = caller.denial(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, request.getTopic());
+                    if (denial == null) {
+                        answered.accept(kept);
+                    } else {
+                        failed.accept(denial);
+                    }
+                });
             });
         }
 

@@ -29,6 +29,9 @@ import java.util.concurrent.TimeUnit;
  * before it starts; after that, its future fails with one. <i>Thread-safe</i>; no method blocks.
  */
 public final class PubSub {
+    /** The limit of one request, which a listener applies before it parses the records. With an error for each, the response stays below 1 MiB. */
+    public static final int RECORDS_MAX = 10_000;
+
     /** Bounds a node's streams and their partitions together. Each partition has one read in flight, and a peer connection carries 10,000 calls. */
     static final int CONSUMED_MAX = 8_000;
 

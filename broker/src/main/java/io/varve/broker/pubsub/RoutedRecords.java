@@ -31,9 +31,6 @@ import org.jspecify.annotations.Nullable;
  * principal, so every node builds the same ones for a retry (P70). <i>Immutable.</i>
  */
 final class RoutedRecords {
-    /** With an error for each record, the response still fits the 4 MiB that gRPC clients accept by default. */
-    static final int RECORDS_MAX = 10_000;
-
     private final int[] partitionOfRecord;
     private final List<PublishedBatch> batches = new ArrayList<>();
 
@@ -43,8 +40,8 @@ final class RoutedRecords {
      */
     RoutedRecords(PublishRequest request, PublishToken token, String principal, boolean needsKeys, long nowMillis) {
         int count = request.getRecordsCount();
-        if (count == 0 || count > RECORDS_MAX) {
-            throw invalid(request, "the request has " + count + " records, but must have 1 to " + RECORDS_MAX, "");
+        if (count == 0) {
+            throw invalid(request, "the request has no records", "");
         }
         partitionOfRecord = new int[count];
         int expectedBytes = request.getSerializedSize() / Math.min(count, token.partitions());

@@ -277,14 +277,12 @@ class PublishTest {
     @Test
     void shouldKeepTheErrorsOfTheLargestRequestBelowTheClientsMessageLimit() {
         var request = PublishRequest.newBuilder().setTopic(NAME).setToken(open(NAME));
-        IntStream.range(0, RoutedRecords.RECORDS_MAX).forEach(i -> request.addRecords(record("x".repeat(60))));
+        IntStream.range(0, PubSub.RECORDS_MAX).forEach(i -> request.addRecords(record("x".repeat(60))));
 
         PublishResponse response = publish(request);
 
-        assertThat(response.getFailed()).isEqualTo(RoutedRecords.RECORDS_MAX);
+        assertThat(response.getFailed()).isEqualTo(PubSub.RECORDS_MAX);
         assertThat(response.getSerializedSize()).isLessThan(1 << 20);
-        assertThat(refusal(() -> send(alice, request.addRecords(record("x")))).getMessage())
-                .contains("10001 records, but must have 1 to 10000");
     }
 
     @Test

@@ -47,9 +47,12 @@ public final class PubSubServices implements BindableService, AutoCloseable {
 
     @Override
     public ServerServiceDefinition bindService() {
-        return new ServiceBinder(PubSubServiceGrpc.getServiceDescriptor(), calls)
+        var generated = PubSubServiceGrpc.getPublishMethod();
+        var publish = generated.toBuilder(new PublishRequestMarshaller(), generated.getResponseMarshaller())
+                .build();
+        return new ServiceBinder(PubSubServiceGrpc.getServiceDescriptor(), publish, calls)
                 .async(PubSubServiceGrpc.getOpenPublisherMethod(), pubSub::openPublisher).stream(
-                                PubSubServiceGrpc.getPublishMethod(), ServerCalls.asyncUnaryCall(this::publish))
+                                publish, ServerCalls.asyncUnaryCall(this::publish))
                         .stream(PubSubServiceGrpc.getConsumeMethod(), (call, headers) -> new ConsumeStream(call))
                         .bindService();
     }

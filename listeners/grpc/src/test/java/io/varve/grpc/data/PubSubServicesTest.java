@@ -4,7 +4,9 @@ package io.varve.grpc.data;
 import static io.varve.broker.fixture.Polling.soon;
 import static io.varve.broker.fixture.TestDataPlane.NAME;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
@@ -19,13 +21,18 @@ import io.varve.proto.v1.ConsumeRequest;
 import io.varve.proto.v1.ConsumeResponse;
 import io.varve.proto.v1.DescribeGroupsRequest;
 import io.varve.proto.v1.FetchOffsetsRequest;
+import io.varve.proto.v1.OpenPublisherRequest;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.PubSubServiceGrpc;
+import io.varve.proto.v1.PublishRequest;
+import io.varve.proto.v1.Record;
+import io.varve.proto.v1.RecordHeader;
 import io.varve.proto.v1.Resource;
 import io.varve.proto.v1.StoredRecord;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -37,7 +44,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code Consume} on a loopback port, over real partitions and the real coordinator. Closing the node checks that no memory stays charged. */
+/** {@code PubSubService} on a loopback port, over real partitions and the real coordinator. Closing the node checks that no memory stays charged. */
 @Timeout(60)
 class PubSubServicesTest {
     private static final String GROUP = "billing";
@@ -231,6 +238,28 @@ class PubSubServicesTest {
 
         assertThat(member.end().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
         assertThat(members()).isZero();
+    }
+
+    @Test
+    void shouldPublishUpToTheLimitsOfRecordsAndHeaders() {
+        var stub = PubSubServiceGrpc.newBlockingStub(server.channel);
+        ByteString token = stub.openPublisher(
+                        OpenPublisherRequest.newBuilder().setTopic(NAME).build())
+                .getToken();
+        Record record = Record.newBuilder()
+                .addAllHeaders(Collections.nCopies(10, RecordHeader.getDefaultInstance()))
+                .build();
+        var request = PublishRequest.newBuilder()
+                .setTopic(NAME)
+                .setToken(token)
+                .addAllRecords(Collections.nCopies(10_000, record));
+
+        assertThat(stub.publish(request.build()).getResults(9_999).getOffset()).isEqualTo(9_999);
+        request.getRecordsBuilder(0).addHeadersBuilder();
+        assertThatThrownBy(() -> stub.publish(request.build()))
+                .hasMessageContainingAll("INVALID_ARGUMENT", "100001 headers, but the limit is 100000");
+        assertThatThrownBy(() -> stub.publish(request.addRecords(record).build()))
+                .hasMessageContaining("10001 records, but the limit is 10000");
     }
 
     @Test
