@@ -3,6 +3,7 @@ package io.varve.replication;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.varve.record.BatchHeader;
+import io.varve.replication.producer.PublisherIds;
 import io.varve.storage.LogException;
 import io.varve.storage.PartitionLog;
 import java.nio.ByteBuffer;
@@ -61,12 +62,17 @@ final class SuspectHeaders {
         }
         if (before == null) {
             suspects.add(lastOffset);
-        } else if (before.epoch() != epoch
-                || before.nextSequence() != sequence
-                || before.transactional() != transactional) {
+        } else if (!follows(before, producer, epoch, sequence) || before.transactional() != transactional) {
             suspects.add(before.offset());
             suspects.add(lastOffset);
         }
+    }
+
+    /** P70: each batch of a publisher has a higher epoch, and replaces all state of the one before. */
+    private static boolean follows(Last before, long producer, short epoch, int sequence) {
+        return PublisherIds.contains(producer)
+                ? before.epoch() < epoch
+                : before.epoch() == epoch && before.nextSequence() == sequence;
     }
 
     /** A marker was read whole and checked. It confirms the batch before it if it has that batch's epoch or the next one. */

@@ -9,6 +9,7 @@ import io.varve.record.BatchHeader;
 import io.varve.replication.producer.AbortedRanges;
 import io.varve.replication.producer.ProducerMemory;
 import io.varve.replication.producer.ProducerStates;
+import io.varve.replication.producer.PublisherIds;
 import io.varve.replication.producer.Transactions;
 import io.varve.storage.AbortedRange;
 import io.varve.storage.Chunk;
@@ -77,6 +78,24 @@ class ProducerReplayTest {
 
         files.flipBit(segment, 8 * log.sizeBytes() - 1);
         assertThat(replay(false).sameAs(right)).as("the only copy goes on").isTrue();
+    }
+
+    @Test
+    void shouldFindEveryWrongBitThatWouldChangeWhatIsKnownOfAPublisher() throws Exception { // P70
+        long start = log.sizeBytes();
+        for (int i = 0; i < 3; i++) {
+            Chunk batch = TestBatches.idempotent(PublisherIds.idFor(-1), 4 * i, 1_000 - i, 3);
+            batch.assign(3L * (BATCHES + i), 1);
+            log.stage(batch);
+        }
+        log.flush().join();
+        ProducerStates right = replay(true);
+
+        for (long at = start; at < log.sizeBytes(); at += start / BATCHES) {
+            for (long bit = 8 * (at + BatchHeader.ATTRIBUTES_AT); bit < 8 * (at + BatchHeader.SIZE_BYTES); bit++) {
+                assertSameOrDamaged(right, FOLDER.resolve("0".repeat(20) + ".log"), bit);
+            }
+        }
     }
 
     @Test

@@ -177,6 +177,26 @@ public final class ReadSession implements AutoCloseable {
         }
     }
 
+    /**
+     * Charges records that have already been read, until {@link #releaseHeld}, or returns false if they must be dropped. They do not wait for a turn,
+     * and may exceed the budget by a quarter, because they could otherwise be dropped after every turn.
+     */
+    public boolean tryHold(long bytes, long heldBytesMax) {
+        synchronized (budget) {
+            long allowed = budget.isPlentiful() ? heldBytesMax : Math.min(heldBytesMax, shareBytes());
+            boolean fits =
+                    !isClosed && account.heldBytes() < allowed && budget.usedBytes() < budget.limitBytes() * 5 / 4;
+            account.charge(fits ? bytes : 0);
+            return fits;
+        }
+    }
+
+    public void releaseHeld(long bytes) {
+        if (bytes > 0) {
+            account.release(bytes);
+        }
+    }
+
     /** Charges a response that is not a delivery, until {@link #flushed} is called for it. */
     public void sending(long memoryBytes) {
         synchronized (budget) {

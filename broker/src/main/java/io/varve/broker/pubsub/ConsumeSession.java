@@ -75,6 +75,7 @@ public final class ConsumeSession {
     private final Caller caller;
     private final Client client;
     private final ReadSession memory;
+    private final PartitionPermits permits;
     private final Ports ports = new Ports();
     private final long startNanos = System.nanoTime();
     private final CompletableFuture<StreamMember> member = new CompletableFuture<>();
@@ -87,6 +88,7 @@ public final class ConsumeSession {
         this.plane = node.plane;
         this.caller = caller;
         this.client = client;
+        this.permits = new PartitionPermits(node.consumed);
         // A caller may work on its records for as long as ack_timeout_ms allows, unless others need its memory.
         this.memory = plane.reads(caller, (why, othersWait) -> {
             if (othersWait) {
@@ -115,7 +117,8 @@ public final class ConsumeSession {
     private void join(MemberSettings settings, List<TopicImage> topics) {
         var sizes = topics.stream()
                 .collect(Collectors.toMap(
-                        TopicImage::name, topic -> topic.partitions().size()));
+                        topic -> Uuids.toBytes(topic.id()),
+                        topic -> topic.partitions().size()));
         member.complete(new StreamMember(settings, sizes, UUID.randomUUID().toString(), ports));
         post(core -> {});
         plane.router()
@@ -244,9 +247,11 @@ public final class ConsumeSession {
             ForwardConsumeRequest fenced = request.toBuilder() // P32
                     .setLeaderEpoch(Math.max(knownEpoch, request.getLastReadEpoch()))
                     .build();
+            permits.readStarted();
             var unused = plane.router()
                     .toPartition(topicId, read.getPartition())
                     .call(fenced, ForwardConsumeResponse.class, READ_TIMEOUT, Effect.QUERY, this::readHere)
+                    .whenComplete((found, failure) -> permits.readEnded())
                     .thenAccept(found -> arrived(read, found.getRead(), answered, failed))
                     .exceptionally(failure -> {
                         post(core -> failed.accept(BrokerException.errorOf(failure)));
@@ -265,17 +270,18 @@ public final class ConsumeSession {
         /** Charges or drops the records on the thread that received them, so that the queue of the call threads stays within the budget. */
         private void arrived(
                 ReadRequest request, ReadResponse found, Consumer<ReadResponse> answered, Consumer<Error> failed) {
-            boolean fits = found.getRecordsCount() == 0 || budgetRoomBytes() > 0;
-            ReadResponse kept = fits
+            int bytes = found.getSerializedSize();
+            boolean fits = found.getRecordsCount() > 0
+                    && memory.throttleMillis() == 0
+                    && memory.tryHold(bytes, HELD_BYTES_MAX);
+            ReadResponse kept = fits || found.getRecordsCount() == 0
                     ? found
                     : found.toBuilder()
                             .clearRecords()
                             .setNextOffset(request.getOffset())
                             .build();
-            int bytes = kept.getSerializedSize();
-            memory.sending(bytes);
             execute(() -> {
-                memory.flushed(bytes);
+                memory.releaseHeld(fits ? bytes : 0);
                 run(core -> {
                     Error denial = caller.denial(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, request.getTopic());
                     if (denial == null) {
@@ -285,10 +291,6 @@ public final class ConsumeSession {
                     }
                 });
             });
-        }
-
-        private long budgetRoomBytes() {
-            return memory.throttleMillis() > 0 ? 0 : memory.roomBytes(HELD_BYTES_MAX, () -> post(core -> {}));
         }
 
         @Override
@@ -302,7 +304,9 @@ public final class ConsumeSession {
             long quota = caller.consumeQuota();
             return unflushedBytes > 0 || throttleMillis > 0
                     ? 0
-                    : (int) Math.min(budgetRoomBytes(), quota == 0 ? Long.MAX_VALUE : quota);
+                    : (int) Math.min(
+                            memory.roomBytes(HELD_BYTES_MAX, () -> post(core -> {})),
+                            quota == 0 ? Long.MAX_VALUE : quota);
         }
 
         @Override
@@ -318,10 +322,7 @@ public final class ConsumeSession {
 
         @Override
         public @Nullable Error reservePartitions(int more) {
-            if (more < 0) {
-                node.consumed.release(-more);
-            }
-            return more <= 0 || node.consumed.tryAcquire(more) ? null : tooMany();
+            return permits.reserve(more) ? null : tooMany();
         }
 
         @Override

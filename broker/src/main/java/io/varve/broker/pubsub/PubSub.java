@@ -58,7 +58,7 @@ public final class PubSub {
                         .build());
     }
 
-    /** It encodes the records on the calling thread. Cancelling the future ends the node's retries. */
+    /** It encodes the records on the calling thread. Completing the future ends the node's retries. */
     public CompletableFuture<PublishResponse> publish(Caller caller, PublishRequest request) {
         caller.authorize(request);
         requireService();

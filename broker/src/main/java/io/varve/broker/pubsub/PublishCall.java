@@ -3,6 +3,7 @@ package io.varve.broker.pubsub;
 
 import io.varve.broker.data.Appender;
 import io.varve.broker.data.DataPlane;
+import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.data.PubSubLeader;
 import io.varve.broker.data.RefusedBatches;
 import io.varve.broker.error.BrokerException;
@@ -64,7 +65,7 @@ final class PublishCall {
     }
 
     /**
-     * Starts an authorized request. Cancelling the future ends the retries.
+     * Starts an authorized request. Completing the future ends the retries.
      *
      * @throws BrokerException if the request is invalid, or the quota or the budget refuses it
      */
@@ -79,7 +80,10 @@ final class PublishCall {
             Runnable release = appender.chargeOrRefuse(call.records.sizeBytes());
             caller.produced(call.records.sizeBytes());
             var unused = call.send(call.records.batches())
-                    .whenComplete((done, failure) -> release.run())
+                    .whenComplete((done, failure) -> {
+                        call.records.dropBatches();
+                        release.run();
+                    })
                     .thenApplyAsync(
                             done -> call.conclude(appender), plane.resources().calls())
                     .whenComplete(call::respond);
@@ -113,7 +117,7 @@ final class PublishCall {
                     List<PublishedBatch> open = batches.stream()
                             .filter(batch -> isWorthWaitingFor(results.get(batch.getPartition())))
                             .toList();
-                    return open.isEmpty() || response.isDone() || !retries.mayContinue()
+                    return open.isEmpty() || response.isDone() || !retries.mayContinue() || isBudgetScarce()
                             ? CompletableFuture.completedFuture(null)
                             : retries.pause()
                                     .thenComposeAsync(
@@ -143,6 +147,12 @@ final class PublishCall {
                 });
     }
 
+    /** Batches that wait for one unavailable partition must not keep the node from serving the others, so their callers hold them instead. */
+    private boolean isBudgetScarce() {
+        MemoryBudget budget = plane.budget(MemoryBudget.Kind.PRODUCE);
+        return budget.usedBytes() > budget.limitBytes() / 2;
+    }
+
     /** A refusal says nothing about an earlier attempt whose outcome is unknown. */
     private void remember(PublishResult result) {
         if (!result.hasError() || result.getError().getOutcome() == Outcome.OUTCOME_INDETERMINATE) {
@@ -165,7 +175,7 @@ final class PublishCall {
                 && (!isMissing(result) || retries.mayLackMetadata());
     }
 
-    /** Whether neither the leader nor this node knows the partition. */
+    /** Whether the partition does not exist, as opposed to being unknown to a node whose metadata lags. */
     private boolean isMissing(PublishResult result) {
         ErrorReason reason = result.getError().getReason();
         return (reason == ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_ID
@@ -174,7 +184,11 @@ final class PublishCall {
                         .image()
                         .topic(topic)
                         .filter(known -> known.id().equals(token.topicId()))
-                        .flatMap(known -> known.partition(result.getPartition()))
+                        .filter(known -> result.getPartition() >= 0
+                                && result.getPartition()
+                                        < Math.max(
+                                                token.partitions(),
+                                                known.partitions().size()))
                         .isEmpty();
     }
 

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The records of one request, as one batch for each partition. Apart from default timestamps, the batches depend only on the request and its
- * principal, so every node builds the same ones for a retry (P70). <i>Immutable.</i>
+ * principal, so every node builds the same ones for a retry (P70). <i>Confined to its call.</i>
  */
 final class RoutedRecords {
     private final int[] partitionOfRecord;
@@ -81,6 +81,11 @@ final class RoutedRecords {
 
     List<PublishedBatch> batches() {
         return batches;
+    }
+
+    /** Frees the records. The results can still be built. */
+    void dropBatches() {
+        batches.clear();
     }
 
     int sizeBytes() {

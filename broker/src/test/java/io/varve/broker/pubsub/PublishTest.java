@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.varve.broker.data.AppendOptions;
+import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.data.PartitionQueries.Position;
 import io.varve.broker.data.PartitionQueries.Target;
 import io.varve.broker.data.ReadSession;
@@ -200,6 +201,31 @@ class PublishTest {
         assertThat(publish(keyed(first.getToken(), "w")).getResultsList())
                 .extracting(PublishResult::getPartition)
                 .contains(0, 1);
+    }
+
+    @Test
+    void shouldFailWithUnavailableForAPartitionThatOnlyTheTokensNodeKnowsYet() {
+        ByteString ahead = new PublishToken(new UUID(1, 2), 0, TestDataPlane.TOPIC, 3, 2).encode();
+        var request = PublishRequest.newBuilder().setTopic(NAME).setToken(ahead).addRecords(record("v"));
+
+        Error error = refusal(() -> send(alice.during("Publish", "", Duration.ofMillis(300)), request));
+
+        assertThat(ErrorReasons.grpcCodeName(error.getReason())).isEqualTo("UNAVAILABLE");
+    }
+
+    @Test
+    void shouldNotWaitForALeaderWhileTheProduceBudgetIsScarce() {
+        node.leader(2);
+        node.isLeaderReachable = false;
+        MemoryBudget.Account others = node.produceBudget().open(() -> alice, () -> {});
+        long half = node.produceBudget().limitBytes() / 2;
+        others.charge(half);
+
+        Error error = refusal(() -> send(alice, keyed(open(NAME), "v")));
+        others.release(half);
+
+        assertThat(error.getReason()).isEqualTo(ErrorReason.ERROR_REASON_NETWORK_EXCEPTION);
+        assertThat(node.peers.called).hasSize(1);
     }
 
     @Test

@@ -75,7 +75,7 @@ final class ProducerCodec {
             return false;
         }
         count(state, -1);
-        highestEvictedId = Math.max(highestEvictedId, state.producerId);
+        highestEvictedId = state.highestEvictedId(highestEvictedId);
         return true;
     }
 

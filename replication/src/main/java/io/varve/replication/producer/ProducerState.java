@@ -190,6 +190,11 @@ final class ProducerState {
         return i == count - 1 ? lastSequences : earlier[2 * i];
     }
 
+    /** Returns the highest evicted id once this entry is evicted. P70: a publisher's id says nothing about the ids below it. */
+    long highestEvictedId(long before) {
+        return PublisherIds.contains(producerId) ? before : Math.max(before, producerId);
+    }
+
     ProducerTable.Rank rank() {
         if (openTransaction() != null || InternalProducers.contains(producerId)) {
             return ProducerTable.Rank.PINNED;

@@ -356,9 +356,7 @@ public final class ProducerStates {
         if (state == null) {
             return 0;
         }
-        if (!PublisherIds.contains(state.producerId)) { // P70: such an id says nothing about those below it.
-            highestEvictedId = Math.max(highestEvictedId, state.producerId);
-        }
+        highestEvictedId = state.highestEvictedId(highestEvictedId);
         byProducer.remove(state);
         charge();
         return state.chargedBytes();

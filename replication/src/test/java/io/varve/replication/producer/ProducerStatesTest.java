@@ -81,8 +81,11 @@ class ProducerStatesTest {
     void shouldNotTakeOtherProducersForEvictedAfterEvictingAPublisher() { // P40, P70
         states.append(PublisherIds.idFor(0), EPOCH, 77, 1, 0, 0);
 
+        ProducerStates truncated = ProducerStates.decode(states.encode(1));
         assertThat(states.evictOldest()).isPositive();
 
+        assertThat(truncated.size()).isZero();
+        assertThat(truncated.highestEvictedId()).isEqualTo(-1);
         assertThat(states.highestEvictedId()).isEqualTo(-1);
     }
 

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** What a {@link StreamMember} does to the world. Each call gets exactly one of its two callbacks, as a later {@link StreamMember#handle event}. */
+/** The calls that a {@link StreamMember} makes. Each one gets exactly one of its two callbacks, as a later {@link StreamMember#handle event}. */
 public interface MemberPorts {
     void heartbeat(HeartbeatRequest request, Consumer<HeartbeatResponse> answered, Consumer<Error> failed);
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.pubsub.member;
 
+import com.google.protobuf.ByteString;
 import io.varve.broker.data.ReadHandle;
 import io.varve.broker.pubsub.member.Cursor.Step;
 import io.varve.proto.internal.v1.ForwardConsumeRequest;
@@ -18,6 +19,7 @@ import io.varve.proto.v1.ReadRequest;
 import io.varve.proto.v1.ReadResponse;
 import io.varve.proto.v1.StoredRecord;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +41,7 @@ final class PartitionReads {
     final Map<Cursor.Key, Cursor> cursors = new LinkedHashMap<>();
 
     private final MemberSettings settings;
-    private final Map<String, Integer> partitionsAtStart;
+    private final Map<ByteString, Integer> partitionsAtStart;
     private final MemberPorts ports;
     private final Alarm alarm;
     private final Consumer<Error> onFailure;
@@ -56,7 +58,7 @@ final class PartitionReads {
     /** @param onFailure receives an error that no retry can remove */
     PartitionReads(
             MemberSettings settings,
-            Map<String, Integer> partitionsAtStart,
+            Map<ByteString, Integer> partitionsAtStart,
             MemberPorts ports,
             Alarm alarm,
             Consumer<Error> onFailure) {
@@ -162,23 +164,27 @@ final class PartitionReads {
         ports.fetchOffsets(
                 request.build(),
                 response -> {
-                    for (int i = 0; i < unstarted.size(); i++) {
-                        startAt(unstarted.get(i), response.getOffsets(i));
-                    }
+                    Map<Cursor.Key, CommittedOffset> found = new HashMap<>();
+                    response.getOffsetsList()
+                            .forEach(one -> found.put(new Cursor.Key(one.getTopic(), one.getPartition()), one));
+                    unstarted.forEach(cursor -> startAt(cursor, found.get(cursor.key)));
                 },
                 error -> unstarted.forEach(cursor -> failed(cursor, error)));
     }
 
-    private void startAt(Cursor cursor, CommittedOffset committed) {
+    /** @param committed null if the caller has just lost the permission for the topic, which the next heartbeat reports */
+    private void startAt(Cursor cursor, @Nullable CommittedOffset committed) {
         cursor.hasCallInFlight = false;
-        if (committed.hasError()) {
+        if (committed == null) {
+            cursor.backOff(alarm.nowMillis);
+        } else if (committed.hasError()) {
             failed(cursor, committed.getError());
         } else if (committed.getOffset() >= 0) {
             cursor.committed = committed.getOffset();
             cursor.seek(committed.getOffset());
         } else {
-            // All records of a partition that was added are newer than the stream.
-            boolean isOld = cursor.key.partition() < partitionsAtStart.getOrDefault(cursor.key.topic(), 0);
+            // All records of an added partition or a recreated topic are newer than the stream.
+            boolean isOld = cursor.key.partition() < partitionsAtStart.getOrDefault(cursor.topicId, 0);
             cursor.step = settings.fromEnd() && isOld ? Step.FIND_END : Step.FIND_BEGINNING;
         }
     }
@@ -206,7 +212,7 @@ final class PartitionReads {
                 error -> unlocated.forEach(cursor -> failed(cursor, error)));
     }
 
-    /** A position that retention has passed continues at the beginning, which skips the least. One beyond the end starts as if it were missing. */
+    /** A position that retention has passed continues at the beginning, which skips the least. One beyond the end is treated like a missing offset. */
     private void located(Cursor cursor, OffsetResult found) {
         cursor.hasCallInFlight = false;
         if (found.hasError()) {

@@ -64,11 +64,11 @@ public final class StreamMember {
     /**
      * Creates a member at the time 0.
      *
-     * @param partitionsAtStart the number of partitions of each topic
+     * @param partitionsAtStart the number of partitions for each topic id
      * @param memberId globally unique
      */
     public StreamMember(
-            MemberSettings settings, Map<String, Integer> partitionsAtStart, String memberId, MemberPorts ports) {
+            MemberSettings settings, Map<ByteString, Integer> partitionsAtStart, String memberId, MemberPorts ports) {
         this.settings = settings;
         this.memberId = memberId;
         this.ports = ports;

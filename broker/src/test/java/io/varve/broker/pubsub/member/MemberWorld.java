@@ -22,11 +22,13 @@ import io.varve.proto.v1.HeartbeatResponse;
 import io.varve.proto.v1.OffsetQuery;
 import io.varve.proto.v1.OffsetResult;
 import io.varve.proto.v1.OffsetToCommit;
+import io.varve.proto.v1.PartitionName;
 import io.varve.proto.v1.ReadRequest;
 import io.varve.proto.v1.ReadResponse;
 import io.varve.proto.v1.StoredRecord;
 import io.varve.proto.v1.TopicPartitions;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +46,7 @@ import org.jspecify.annotations.Nullable;
 final class MemberWorld implements MemberPorts {
     static final String TOPIC = "orders";
     static final int PARTITIONS = 4;
+    private static final ByteString TOPIC_ID = ByteString.copyFromUtf8("id");
 
     static final class Log {
         final NavigableSet<Long> records = new TreeSet<>();
@@ -94,7 +97,7 @@ final class MemberWorld implements MemberPorts {
     MemberWorld(long seed, ConsumeRequest.Builder first, int partitionsAtStart) {
         random = new Random(seed);
         settings = MemberSettings.of(first.setGroup("billing").addTopics(TOPIC).build());
-        member = new StreamMember(settings, Map.of(TOPIC, partitionsAtStart), "member", this);
+        member = new StreamMember(settings, Map.of(TOPIC_ID, partitionsAtStart), "member", this);
     }
 
     /** Some offsets have no record, as after compaction or for transaction markers. */
@@ -192,7 +195,7 @@ final class MemberWorld implements MemberPorts {
         call(
                 () -> {
                     hasLeft |= request.getMemberEpoch() < 0;
-                    var topic = TopicPartitions.newBuilder().setTopic(TOPIC).setTopicId(ByteString.copyFromUtf8("id"));
+                    var topic = TopicPartitions.newBuilder().setTopic(TOPIC).setTopicId(TOPIC_ID);
                     return HeartbeatResponse.newBuilder()
                             .setMemberEpoch(epoch)
                             .setHeartbeatIntervalMs(3_000)
@@ -209,8 +212,12 @@ final class MemberWorld implements MemberPorts {
             FetchOffsetsRequest request, Consumer<FetchOffsetsResponse> answered, Consumer<Error> failed) {
         Supplier<FetchOffsetsResponse> fetch = () -> {
             var response = FetchOffsetsResponse.newBuilder();
-            request.getPartitionsList()
-                    .forEach(name -> response.addOffsetsBuilder().setOffset(logs.get(name.getPartition()).committed));
+            List<PartitionName> names = new ArrayList<>(request.getPartitionsList());
+            Collections.shuffle(names, random); // The coordinator has its own order.
+            names.forEach(name -> response.addOffsetsBuilder()
+                    .setTopic(TOPIC)
+                    .setPartition(name.getPartition())
+                    .setOffset(logs.get(name.getPartition()).committed));
             return response.build();
         };
         call(fetch, answered, failed);

@@ -7,6 +7,8 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.varve.broker.listener.CallObserver;
 import io.varve.proto.v1.AppendRequest;
+import io.varve.proto.v1.ConsumeResponse;
+import io.varve.proto.v1.PublishRequest;
 import io.varve.proto.v1.ReadResponse;
 import io.varve.proto.v1.ReceiveResponse;
 import io.varve.transport.ProduceBatch;
@@ -64,6 +66,12 @@ final class ObservedCall<ReqT, RespT> extends SimpleForwardingServerCall<ReqT, R
         }
         if (message instanceof ReceiveResponse received && received.getRecordsCount() > 0) {
             return received.getSerializedSize();
+        }
+        if (message instanceof ConsumeResponse consumed && consumed.getRecordsCount() > 0) {
+            return consumed.getSerializedSize();
+        }
+        if (message instanceof PublishRequest publish) {
+            return publish.getSerializedSize();
         }
         if (message instanceof AppendRequest append) {
             return append.getSerializedSize();

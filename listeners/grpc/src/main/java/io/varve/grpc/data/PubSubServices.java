@@ -61,7 +61,11 @@ public final class PubSubServices implements BindableService, AutoCloseable {
         Caller caller = CallContext.caller();
         Context.ROOT.run(() -> {
             CompletableFuture<PublishResponse> response = pubSub.publish(caller, request);
-            Replies.send(response, observer, calls, () -> response.cancel(false));
+            Replies.send(
+                    response,
+                    observer,
+                    calls,
+                    () -> response.completeExceptionally(Status.CANCELLED.asRuntimeException()));
         });
     }
 
