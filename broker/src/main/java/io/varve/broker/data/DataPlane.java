@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
+import io.varve.broker.error.BrokerException;
 import io.varve.broker.peer.LeaderRouter;
+import io.varve.broker.schema.ValueDecoder;
 import io.varve.broker.security.Caller;
 import io.varve.broker.transaction.WriteAdmissions;
 import io.varve.metadata.progress.ProgressView;
+import io.varve.proto.v1.ErrorReason;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -31,6 +34,14 @@ public final class DataPlane {
     private final FetchSessionMemory fetchSessions = new FetchSessionMemory();
     private final PartitionQueries queries;
     private final RecordAppends appends;
+
+    // volatile: set once at the start, read by the call threads
+    private volatile ValueDecoder decoder = (caller, request) -> {
+        throw new BrokerException(
+                ErrorReason.ERROR_REASON_SCHEMA_REGISTRY_UNAVAILABLE,
+                "this node's schema registry has not started",
+                "retry");
+    };
 
     public DataPlane(
             PartitionLookup lookup,
@@ -80,6 +91,15 @@ public final class DataPlane {
     /** Opens the read session of one connection, stream or unary call. */
     public ReadSession reads(Caller caller, ReadSession.StallListener onStall) {
         return new ReadSession(this, caller, onStall);
+    }
+
+    /** Sets the registry for the reads that search decoded keys and values. */
+    public void decodeWith(ValueDecoder registry) {
+        decoder = registry;
+    }
+
+    ValueDecoder decoder() {
+        return decoder;
     }
 
     public PartitionLookup lookup() {

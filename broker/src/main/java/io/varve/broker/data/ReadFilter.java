@@ -3,6 +3,8 @@ package io.varve.broker.data;
 
 import com.google.protobuf.ByteString;
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.schema.ValueDecoder;
+import io.varve.broker.security.Caller;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.ReadRequest;
 import io.varve.proto.v1.ReadResponse;
@@ -11,8 +13,11 @@ import io.varve.proto.v1.RecordHeader;
 import io.varve.proto.v1.StoredRecord;
 import java.text.Normalizer;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Selects the records of a unary read by its {@code key} and {@code filter}. The leader applies it, and a forwarding node
@@ -25,6 +30,10 @@ final class ReadFilter {
     private final Predicate<ByteString> key;
     private final Predicate<ByteString> value;
     private final Predicate<ByteString> header;
+    private final Predicate<ByteString> decodedKey;
+    private final Predicate<ByteString> decodedValue;
+    private final boolean searchesDecodedKeys;
+    private final boolean searchesDecodedValues;
 
     /** @throws BrokerException if a text is too long */
     ReadFilter(ReadRequest request) {
@@ -33,6 +42,19 @@ final class ReadFilter {
         this.key = contains("key", filter.getKeyContains(), filter.getMatchCase());
         this.value = contains("value", filter.getValueContains(), filter.getMatchCase());
         this.header = contains("header", filter.getHeaderContains(), filter.getMatchCase());
+        this.decodedKey = orCompacted(key, "key", filter.getKeyContains(), filter.getMatchCase());
+        this.decodedValue = orCompacted(value, "value", filter.getValueContains(), filter.getMatchCase());
+        this.searchesDecodedKeys = filter.getMatchDecoded()
+                && (request.hasKey() || !filter.getKeyContains().isEmpty());
+        this.searchesDecodedValues =
+                filter.getMatchDecoded() && !filter.getValueContains().isEmpty();
+    }
+
+    /** Decoded JSON has no space after a field's name, but a text that was copied from formatted JSON has one. */
+    private static Predicate<ByteString> orCompacted(
+            Predicate<ByteString> asTyped, String field, String text, boolean matchCase) {
+        String compacted = text.replace("\": ", "\":");
+        return compacted.equals(text) ? asTyped : asTyped.or(contains(field, compacted, matchCase));
     }
 
     private static Predicate<ByteString> contains(String field, String text, boolean matchCase) {
@@ -57,25 +79,64 @@ final class ReadFilter {
         return bytes -> spellings.stream().anyMatch(spelling -> spelling.isIn(bytes.asReadOnlyByteBuffer()));
     }
 
-    /** Keeps the matching records, and reports how much was scanned unless the leader already has. */
-    ReadResponse.Builder apply(ReadResponse read) {
-        ReadResponse.Builder answer = read.toBuilder();
-        if (read.getScannedBytes() == 0) {
-            answer.setScannedRecords(read.getRecordsCount()).setScannedBytes(read.getSerializedSize());
-        }
-        if (request.hasKey() || request.hasFilter()) {
-            answer.clearRecords()
-                    .addAllRecords(
-                            read.getRecordsList().stream().filter(this::matches).toList());
-        }
-        return answer;
+    /** The serving node searches decoded text alone, because only it knows the caller, and so the schemas that it may read. */
+    ReadRequest forLeader() {
+        return searchesDecodedKeys || searchesDecodedValues
+                ? request.toBuilder().clearKey().clearFilter().build()
+                : request;
     }
 
-    private boolean matches(StoredRecord record) {
-        if (request.hasKey() && !(record.hasKey() && record.getKey().equals(request.getKey()))) {
-            return false;
+    /**
+     * Charges the caller's quota for all that was read, and keeps the matching records. The future completes on this thread or
+     * on {@code calls}.
+     */
+    CompletableFuture<ReadResponse> apply(ReadResponse read, Caller caller, ValueDecoder decoder, Executor calls) {
+        ReadResponse.Builder answer = read.toBuilder();
+        if (read.getScannedBytes() == 0) { // Otherwise the leader has reported them.
+            answer.setScannedRecords(read.getRecordsCount()).setScannedBytes(read.getSerializedSize());
         }
-        return key.test(record.getKey()) && matchesHeaders(record) && value.test(record.getValue());
+        answer.setThrottleMs(caller.consumed(answer.getScannedBytes()));
+        if (request.hasKey() || request.hasFilter()) {
+            answer.clearRecords()
+                    .addAllRecords(read.getRecordsList().stream()
+                            .filter(this::mayMatch)
+                            .toList());
+        }
+        var search = new DecodedSearch(caller, decoder, calls);
+        CompletableFuture<ReadResponse> matches = CompletableFuture.completedFuture(answer.build());
+        if (searchesDecodedKeys) {
+            matches = matches.thenCompose(left -> search.narrow(left, StoredRecord::getKey, this::matchesKey));
+        }
+        if (searchesDecodedValues) {
+            matches = matches.thenCompose(left -> search.narrow(left, StoredRecord::getValue, this::matchesValue));
+        }
+        return matches.thenApply(found -> found.getNextOffset() == read.getNextOffset() ? found : recount(found, read));
+    }
+
+    /** The next read scans the records that this one had no time or room to decode. */
+    private static ReadResponse recount(ReadResponse found, ReadResponse read) {
+        long scanned = read.getRecordsList().stream()
+                .filter(record -> record.getOffset() < found.getNextOffset())
+                .count();
+        return found.toBuilder().setScannedRecords((int) scanned).build();
+    }
+
+    /** Checks the conditions that need no decoding. */
+    private boolean mayMatch(StoredRecord record) {
+        return (searchesDecodedKeys || matchesKey(record, null))
+                && matchesHeaders(record)
+                && (searchesDecodedValues || matchesValue(record, null));
+    }
+
+    private boolean matchesKey(StoredRecord record, @Nullable ByteString json) {
+        ByteString wanted = request.getKey();
+        boolean isEqual =
+                !request.hasKey() || (record.hasKey() && wanted.equals(record.getKey())) || wanted.equals(json);
+        return isEqual && ((json != null && decodedKey.test(json)) || key.test(record.getKey()));
+    }
+
+    private boolean matchesValue(StoredRecord record, @Nullable ByteString json) {
+        return (json != null && decodedValue.test(json)) || value.test(record.getValue());
     }
 
     private boolean matchesHeaders(StoredRecord record) {

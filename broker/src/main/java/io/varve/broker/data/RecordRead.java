@@ -88,18 +88,17 @@ final class RecordRead implements ReadHandle.Listener {
                 ? new RecordRead(session, request).local(caller, topic, request, 0, Append.ANY_EPOCH)
                 : route.forward(
                                 ForwardReadRequest.newBuilder()
-                                        .setRequest(request)
+                                        .setRequest(filter.forLeader())
                                         .build(),
                                 ForwardReadResponse.class,
                                 caller.timeLeft(),
                                 Effect.QUERY)
                         .thenApply(ForwardReadResponse::getResponse);
-        return read.thenApplyAsync(
+        return read.thenComposeAsync(
                 found -> {
                     session.sending(found.getSerializedSize());
-                    ReadResponse.Builder matches = filter.apply(found);
-                    return matches.setThrottleMs(caller.consumed(matches.getScannedBytes()))
-                            .build();
+                    return filter.apply(
+                            found, caller, plane.decoder(), plane.resources().calls());
                 },
                 plane.resources().calls());
     }

@@ -6,6 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.schema.ValueDecoder;
+import io.varve.broker.security.Caller;
+import io.varve.proto.v1.DecodeValuesResponse;
+import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.ReadRequest;
 import io.varve.proto.v1.ReadResponse;
 import io.varve.proto.v1.RecordFilter;
@@ -13,6 +18,7 @@ import io.varve.proto.v1.RecordHeader;
 import io.varve.proto.v1.StoredRecord;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -81,6 +87,41 @@ class ReadFilterTest {
                 .hasMessageContaining("the value filter has 1025 characters, but the limit is 1024");
     }
 
+    @Test
+    void shouldEndAReadBeforeTheFirstRecordThatTheRegistryLeftUndecoded() {
+        ValueDecoder allButTheLast = (caller, values) -> {
+            var response = DecodeValuesResponse.newBuilder();
+            values.getValuesList().stream()
+                    .skip(1)
+                    .forEach(value -> response.addValuesBuilder().setJson("\"OPEN\""));
+            return CompletableFuture.completedFuture(response.build());
+        };
+        var filter = RecordFilter.newBuilder()
+                .setMatchDecoded(true)
+                .setKeyContains("open")
+                .setValueContains("open");
+
+        ReadResponse found = apply(filter, encodedRecords(), allButTheLast);
+
+        assertThat(found.getRecordsList()).extracting(StoredRecord::getOffset).containsExactly(0L, 2L);
+        assertThat(found.getNextOffset()).isEqualTo(4);
+        assertThat(found.getScannedRecords()).isEqualTo(2);
+        assertThat(found.getScannedBytes()).isEqualTo(encodedRecords().getSerializedSize());
+    }
+
+    @Test
+    void shouldFailWhileTheRegistryIsUnavailableButSearchTheBytesIfThereIsNone() {
+        var filter = RecordFilter.newBuilder().setMatchDecoded(true).setValueContains("stored");
+        ValueDecoder unavailable = failingWith(ErrorReason.ERROR_REASON_SCHEMA_REGISTRY_UNAVAILABLE);
+        ValueDecoder none = failingWith(ErrorReason.ERROR_REASON_SCHEMA_TOPIC_NOT_CHOSEN);
+
+        assertThatThrownBy(() -> apply(filter, encodedRecords(), unavailable)).hasMessageContaining("no registry");
+        assertThat(apply(filter, encodedRecords(), none).getRecordsCount()).isEqualTo(4);
+        assertThat(apply(filter.setMatchDecoded(false), encodedRecords(), unavailable)
+                        .getRecordsCount())
+                .isEqualTo(4);
+    }
+
     private static ByteString draw(Random random, List<String> hex, int count) {
         return ByteString.fromHex(String.join(
                 "", random.ints(count, 0, hex.size()).mapToObj(hex::get).toList()));
@@ -93,9 +134,31 @@ class ReadFilterTest {
     }
 
     private static boolean matches(StoredRecord.Builder record, RecordFilter.Builder filter) {
-        return new ReadFilter(ReadRequest.newBuilder().setFilter(filter).build())
-                        .apply(ReadResponse.newBuilder().addRecords(record).build())
+        ValueDecoder unused = (caller, values) -> {
+            throw new AssertionError("the filter does not ask for decoding");
+        };
+        return apply(filter, ReadResponse.newBuilder().addRecords(record).build(), unused)
                         .getRecordsCount()
                 == 1;
+    }
+
+    private static ReadResponse apply(RecordFilter.Builder filter, ReadResponse read, ValueDecoder decoder) {
+        return new ReadFilter(ReadRequest.newBuilder().setFilter(filter).build())
+                .apply(read, Caller.cluster(), decoder, Runnable::run)
+                .join();
+    }
+
+    /** Records at the offsets 0, 2, 4 and 6, whose keys and values have a schema id and the text "stored". */
+    private static ReadResponse encodedRecords() {
+        ByteString content = ByteString.fromHex("0000000001").concat(copyFromUtf8("stored"));
+        var read = ReadResponse.newBuilder().setNextOffset(8);
+        for (int offset = 0; offset < 8; offset += 2) {
+            read.addRecordsBuilder().setOffset(offset).setKey(content).setValue(content);
+        }
+        return read.build();
+    }
+
+    private static ValueDecoder failingWith(ErrorReason reason) {
+        return (caller, values) -> CompletableFuture.failedFuture(new BrokerException(reason, "no registry"));
     }
 }

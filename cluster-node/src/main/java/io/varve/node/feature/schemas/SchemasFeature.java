@@ -76,6 +76,7 @@ public final class SchemasFeature implements Feature {
                 node.calls());
         registry = started;
         node.writer().validateWith(started);
+        broker.data().decodeWith(started::decodeValues);
         node.servePublic(publicService(started));
         Changes changes = started.changes();
         node.serve(new ServiceBinder(CHANGES, node.calls())
