@@ -141,7 +141,18 @@ final class LeaderTier implements LocalLog {
                 .findFirst()
                 .orElse(0);
         return new TierStatus(
-                log.localStartOffset(), status, log.sizeBytesFrom(uploaded), TimeUnit.NANOSECONDS.toMillis(lagNanos));
+                log.localStartOffset(),
+                status,
+                log.sizeBytesFrom(uploaded),
+                TimeUnit.NANOSECONDS.toMillis(lagNanos),
+                totalSizeBytes(status));
+    }
+
+    /** The store adds nothing to a log that is entirely on disk, although it may still have records that compaction has removed. */
+    private long totalSizeBytes(RemoteLog.Status status) {
+        return log.localStartOffset() <= status.logStartOffset()
+                ? log.sizeBytes()
+                : Math.max(log.sizeBytes(), status.sizeBytes() + log.sizeBytesFrom(status.endOffset()));
     }
 
     // ---- LocalLog

@@ -7,5 +7,7 @@ package io.varve.replication;
  *
  * @param lagBytes the approximate size of the records that are not uploaded
  * @param lagMillis how long the oldest committed record that is not uploaded has waited on this leader, in steps of the retention check
+ * @param totalSizeBytes the approximate size of the log with each record counted once; valid only if the remote status is known
  */
-public record TierStatus(long localStartOffset, RemoteLog.Status remote, long lagBytes, long lagMillis) {}
+public record TierStatus(
+        long localStartOffset, RemoteLog.Status remote, long lagBytes, long lagMillis, long totalSizeBytes) {}

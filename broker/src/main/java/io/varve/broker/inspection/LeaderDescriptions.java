@@ -79,7 +79,7 @@ public final class LeaderDescriptions {
     public static PartitionTiers tiers(TopicImage topic, TierStatus status, Duration uploadInterval) {
         RemoteLog.Status remote = status.remote();
         long allowedMillis = uploadInterval.multipliedBy(2).plus(UPLOAD_GRACE).toMillis();
-        return PartitionTiers.newBuilder()
+        PartitionTiers.Builder tiers = PartitionTiers.newBuilder()
                 .setLocalStartOffset(status.localStartOffset())
                 .setRemoteEndOffset(remote.endOffset())
                 .setRemoteSizeBytes(remote.isKnown() ? remote.sizeBytes() : UNKNOWN)
@@ -87,8 +87,11 @@ public final class LeaderDescriptions {
                 .setUploadLagMs(status.lagMillis())
                 .setUploadOverdue(status.lagMillis() > allowedMillis && !TieringConfigs.isCopyDisabled(topic))
                 .setConflict(remote.conflict())
-                .setStoreError(remote.storeError())
-                .build();
+                .setStoreError(remote.storeError());
+        if (remote.isKnown()) {
+            tiers.setTotalSizeBytes(status.totalSizeBytes());
+        }
+        return tiers.build();
     }
 
     /** The response for a partition whose leader cannot describe it. */

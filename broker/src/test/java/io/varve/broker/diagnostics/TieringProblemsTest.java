@@ -99,7 +99,7 @@ class TieringProblemsTest {
         var remote = new RemoteLog.Status(0, 10, 500, List.of(), true, conflict, storeError);
         return LeaderDescriptions.tiers(
                 image.get().topic(topic).orElseThrow(),
-                new TierStatus(5, remote, 100, lagMillis),
+                new TierStatus(5, remote, 100, lagMillis, 100),
                 Duration.ofMinutes(5));
     }
 

@@ -6,6 +6,7 @@ import io.varve.cli.Units;
 import io.varve.proto.v1.DescribePartitionResponse;
 import io.varve.proto.v1.LeaderView;
 import io.varve.proto.v1.PartitionListing;
+import io.varve.proto.v1.PartitionTiers;
 import io.varve.proto.v1.ReplicaSession;
 import io.varve.proto.v1.ReplicaState;
 import java.util.Locale;
@@ -30,7 +31,7 @@ final class StateReport {
                             view.getHighWatermark(),
                             view.getLogEndOffset(),
                             view.getFlushedEndOffset(),
-                            Units.humanBytes(view.getSizeBytes()));
+                            size(view));
         }
         return "%s:%d   LEADER %s   EPOCH %d%s   MIN-ISR %d   STATUS %s%n"
                 .formatted(
@@ -41,6 +42,16 @@ final class StateReport {
                         ends,
                         metadata.getMinInsyncReplicas(),
                         status(partition));
+    }
+
+    private static String size(LeaderView view) {
+        String local = Units.humanBytes(view.getSizeBytes());
+        if (!view.hasTiers()) {
+            return local;
+        }
+        PartitionTiers tiers = view.getTiers();
+        return (tiers.hasTotalSizeBytes() ? Units.humanBytes(tiers.getTotalSizeBytes()) : "unknown") + "   LOCAL SIZE "
+                + local;
     }
 
     /** Returns the leader's status if it reports a problem, and otherwise the status from the metadata. */

@@ -40,13 +40,13 @@ final class TopicDescribe extends ReportCommand {
         List<String> reports = new ArrayList<>();
         for (TopicDescription topic : response.getTopicsList()) {
             if (failures.note(topic.hasError(), topic.getError())) {
-                reports.add(render(topic));
+                reports.add(render(topic, allConfigs));
             }
         }
         return finish(failures, response, String.join("\n", reports));
     }
 
-    private String render(TopicDescription topic) {
+    static String render(TopicDescription topic, boolean allConfigs) {
         long records = 0;
         long bytes = 0;
         Table table = new Table(
@@ -74,7 +74,7 @@ final class TopicDescribe extends ReportCommand {
                     partition.getHighWatermark(),
                     partition.getLogEndOffset(),
                     partition.getFlushedEndOffset(),
-                    Units.humanBytes(partition.getSizeBytes()),
+                    topic.getTiered() ? totalSize(List.of(partition)) : Units.humanBytes(partition.getSizeBytes()),
                     status(partition));
         }
         String head = "TOPIC %s   ID %s   PARTITIONS %d   RF %d   MIN-ISR %d   DURABILITY %s%n"
@@ -86,7 +86,8 @@ final class TopicDescribe extends ReportCommand {
                         topic.getMinInsyncReplicas(),
                         topic.getDurability());
         String sizes = topic.getTiered()
-                ? "LOCAL SIZE " + Units.humanBytes(bytes) + "   REMOTE SIZE " + remoteSize(topic.getPartitionsList())
+                ? "SIZE " + totalSize(topic.getPartitionsList()) + "   LOCAL SIZE " + Units.humanBytes(bytes)
+                        + "   REMOTE SIZE " + remoteSize(topic.getPartitionsList())
                 : "SIZE " + Units.humanBytes(bytes);
         String totals = "RECORDS %s   %s%n".formatted(Units.grouped(records), sizes);
         String configs = topic.getConfigsList().stream()
@@ -126,6 +127,14 @@ final class TopicDescribe extends ReportCommand {
 
     private static boolean knowsRemote(PartitionDescription partition) {
         return partition.hasTiers() && partition.getTiers().getRemoteEndOffset() >= 0;
+    }
+
+    private static String totalSize(List<PartitionDescription> partitions) {
+        return partitions.stream().allMatch(partition -> partition.getTiers().hasTotalSizeBytes())
+                ? Units.humanBytes(partitions.stream()
+                        .mapToLong(partition -> partition.getTiers().getTotalSizeBytes())
+                        .sum())
+                : "unknown";
     }
 
     private static String remoteSize(List<PartitionDescription> partitions) {

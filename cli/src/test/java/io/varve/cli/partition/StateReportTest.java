@@ -75,6 +75,16 @@ class StateReportTest {
     }
 
     @Test
+    void shouldShowTheWholeAndTheLocalSizeOfATieredPartition() {
+        var state = DescribePartitionResponse.newBuilder().setMetadata(METADATA);
+        var tiers = state.getLeaderViewBuilder().setSizeBytes(4 << 20).getTiersBuilder();
+        assertThat(StateReport.render(state.build())).contains("   SIZE unknown   LOCAL SIZE 4.0MiB");
+
+        tiers.setTotalSizeBytes(27 << 20);
+        assertThat(StateReport.render(state.build())).contains("   SIZE 27.0MiB   LOCAL SIZE 4.0MiB");
+    }
+
+    @Test
     void shouldShowTheMetadataWithoutALeaderView() {
         DescribePartitionResponse state = DescribePartitionResponse.newBuilder()
                 .setMetadata(METADATA.toBuilder().setLeader(0).setStatus("offline"))

@@ -91,7 +91,7 @@ class BrokerTaskPortTest {
     void shouldCountBothTiersOnceTowardsRetentionBySize() {
         var remote = new RemoteLog.Status(0, 90, 900, List.of(), true, "", "");
 
-        assertThat(LeaderStates.sizeBytes(300, Optional.of(new TierStatus(70, remote, 100, 0))))
+        assertThat(LeaderStates.sizeBytes(300, Optional.of(new TierStatus(70, remote, 100, 0, 0))))
                 .isEqualTo(1_000);
         assertThat(LeaderStates.sizeBytes(300, Optional.empty())).isEqualTo(300);
     }
