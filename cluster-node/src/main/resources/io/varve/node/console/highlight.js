@@ -1,10 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// Marks the text that a search has matched. The node decides which records match; these patterns follow its rules.
+// Marks the text that a search has matched, and where its lines may wrap. The node decides which records match; these
+// patterns follow its rules.
 import { h } from "./preact.js";
 
 /** The limit per text, so that a search for a single letter cannot make the document large. */
 const MAX_MARKS = 50;
 const JSON_ESCAPES = { '"': '"', "\\": "\\", "/": "/", "\b": "b", "\f": "f", "\n": "n", "\r": "r", "\t": "t" };
+
+/** The separators after which a line may end. A comma between the groups of a number's digits is not one. */
+const SEPARATORS = /":|[;|&=]|,(?!\d{3}(?:,\d{3}){0,3}(?!,?\d))/g;
+
+/** A browser would wrap a date or an exponent after its hyphen. */
+const HYPHENATED = /(\d{4}-\d\d-\d\d|\de-\d)/i;
 
 const literal = (text) => Array.from(text, (one) => `\\u{${one.codePointAt(0).toString(16)}}`).join("");
 
@@ -29,11 +36,17 @@ function inJson(character, matchCase) {
   return `(?:${ways.filter(Boolean).join("|")})`;
 }
 
-function pattern(text, matchCase) {
-  if (!text) return null;
+function spellings(text, matchCase) {
   const parts = matchCase ? [...text] : text.replace(/ß/giu, "ss").match(/ss|./gisu);
   const source = (write) => parts.map((part) => (/^ss$/i.test(part) ? `(?:ss|${write("ß")})` : write(part))).join("");
-  return new RegExp(`${source((one) => inJson(one, matchCase))}|${source(literal)}`, matchCase ? "gu" : "giu");
+  return [source((one) => inJson(one, matchCase)), source(literal)];
+}
+
+function pattern(text, matchCase) {
+  if (!text) return null;
+  // Decoded JSON has no space after a field's name.
+  const texts = [...new Set([text, text.replaceAll('": ', '":')])];
+  return new RegExp(texts.flatMap((one) => spellings(one, matchCase)).join("|"), matchCase ? "gu" : "giu");
 }
 
 /** Returns the pattern for the key, the value and a header of a query of the records page, or null if it has none. */
@@ -43,15 +56,30 @@ export const patterns = ({ key, keyContains, valueContains, headerContains, matc
   header: pattern(headerContains, matchCase),
 });
 
-/** Returns text nodes and `mark` elements. */
+const unbroken = (text) =>
+  text.split(HYPHENATED).map((part, i) => (i % 2 ? h("span", { class: "unbroken" }, part) : part));
+
+/** Compact JSON has no spaces, so without `wbr` elements a browser would wrap it inside its numbers and words. */
+export function wrappable(text) {
+  const parts = [];
+  let at = 0;
+  for (const match of text.matchAll(SEPARATORS)) {
+    const end = match.index + match[0].length;
+    parts.push(unbroken(text.slice(at, end)), h("wbr"));
+    at = end;
+  }
+  return [...parts, unbroken(text.slice(at))];
+}
+
+/** Returns wrappable text in which the matches are `mark` elements. */
 export function marked(text, wanted) {
-  if (!wanted) return text;
+  if (!wanted) return wrappable(text);
   const parts = [];
   let at = 0;
   for (const match of text.matchAll(wanted)) {
-    parts.push(text.slice(at, match.index), h("mark", null, match[0]));
+    parts.push(wrappable(text.slice(at, match.index)), h("mark", null, wrappable(match[0])));
     at = match.index + match[0].length;
     if (parts.length >= 2 * MAX_MARKS) break;
   }
-  return [...parts, text.slice(at)];
+  return [...parts, wrappable(text.slice(at))];
 }

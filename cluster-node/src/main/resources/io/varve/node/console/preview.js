@@ -2,7 +2,7 @@
 // The short forms of a record's key, value and headers, for a row of the table.
 import { plural } from "./controls.js";
 import { hasSchemaId, schemaOf } from "./decode.js";
-import { marked } from "./highlight.js";
+import { marked, wrappable } from "./highlight.js";
 import { quiet } from "./parts.js";
 import { isReadable, toBytes, toHex, toText } from "./payload.js";
 import { h } from "./preact.js";
@@ -35,7 +35,7 @@ function prefix(base64) {
   const data = toBytes(base64.slice(0, PREVIEW.base64));
   const text = toText(data, isPrefix);
   return isReadable(text)
-    ? [oneLine(text), isPrefix && "…"]
+    ? [wrappable(oneLine(text)), isPrefix && "…"]
     : [quiet("(hex) "), toHex(data.subarray(0, PREVIEW.hexBytes)), data.length > PREVIEW.hexBytes && "…"];
 }
 
@@ -46,8 +46,9 @@ const bytesPreview = (base64, wanted) =>
 export function preview(record, name, wanted, decoded) {
   if (!decoded || !hasSchemaId(record[name])) return bytesPreview(record[name], wanted[name]);
   // A match in the stored bytes does not wait for the registry.
-  if (!decoded[name] && !wanted[name]) return h("pre", null, quiet("(decoding…)"));
-  const json = decoded[name]?.json;
+  if (!decoded[name])
+    return h("pre", null, (wanted[name] && excerpt(wholeText(record[name]), wanted[name])) || quiet("(decoding…)"));
+  const { json } = decoded[name];
   const schema = schemaOf(decoded[name]);
   return json
     ? [h("pre", null, excerpt(json, wanted[name]) ?? excerpt(json, null)), schema]
@@ -65,7 +66,9 @@ export function headersPreview(headers, wanted) {
   return [
     [...new Set([...matching.keys(), ...headers.slice(0, PREVIEW.headers)])]
       .slice(0, PREVIEW.headers)
-      .map((header) => h("pre", null, matching.get(header) ?? [`${name(header.key)}=`, prefix(header.value)])),
+      .map((header) =>
+        h("pre", null, matching.get(header) ?? [wrappable(`${name(header.key)}=`), prefix(header.value)]),
+      ),
     headers.length > PREVIEW.headers && quiet(plural(headers.length - PREVIEW.headers, "more header")),
   ];
 }

@@ -38,12 +38,13 @@ export class Reader {
   recordBytes = new Map();
 
   /** Takes the query of the records page. */
-  constructor({ topic, partition = "", key, keyContains, valueContains, headerContains, matchCase, committed }) {
+  constructor({ topic, partition = "", key, keyContains, valueContains, headerContains, ...options }) {
+    const { matchCase, committed, stored } = options;
     this.topic = topic;
     this.partition = /^\s*(all)?\s*$/i.test(partition) ? null : parseWhole("partition", partition);
     this.isolation = committed ? COMMITTED : "ISOLATION_READ_UNCOMMITTED";
     this.key = key ? toBase64(key) : undefined;
-    this.filter = { keyContains, valueContains, headerContains, matchCase: Boolean(matchCase) };
+    this.filter = { keyContains, valueContains, headerContains, matchCase: Boolean(matchCase), matchDecoded: !stored };
     this.isFiltered = Boolean(key || keyContains || valueContains || headerContains);
   }
 

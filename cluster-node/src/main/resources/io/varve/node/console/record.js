@@ -4,7 +4,7 @@ import { button, Paged, pagedText } from "./controls.js";
 import { decodeSome, isEncoded, registryError } from "./decode.js";
 import { jsonLines, save } from "./download.js";
 import { bytes, count, parseWhole, time } from "./format.js";
-import { marked, patterns } from "./highlight.js";
+import { marked, patterns, wrappable } from "./highlight.js";
 import { isJson, jsonTree } from "./json.js";
 import { failure, link, quiet, state } from "./parts.js";
 import { hexDump, isReadable, sizeOf, toBytes, toHex, toText } from "./payload.js";
@@ -112,22 +112,29 @@ const payloadColumn = (heading, name) => ({
   cell: (record, wanted, decoded) => preview(record, name, wanted, decoded),
 });
 
-/** A column with `order` is sortable, by the number or the text that it returns. */
+/**
+ * A column with `order` is sortable, by the number or the text that it returns. A column with `isUsedBy` is shown only
+ * if that is true of some record.
+ */
 const COLUMNS = [
   {
     name: "Time",
     unit: "UTC",
     order: (record) => Number(record.timestampMs),
     cell: ({ timestampMs, outcome }) => [
-      time(timestampMs).replace(" UTC", ""),
+      wrappable(time(timestampMs).replace(" UTC", "")),
       OUTCOMES[outcome] && h("div", null, state(...OUTCOMES[outcome])),
     ],
   },
   { name: "Partition", order: (record) => record.partition, cell: (record) => record.partition },
   { name: "Offset", order: (record) => Number(record.offset), cell: offsetLink },
-  payloadColumn("Key", "key"),
+  { ...payloadColumn("Key", "key"), isUsedBy: ({ key }) => key !== undefined },
   payloadColumn("Value", "value"),
-  { name: "Headers", cell: ({ headers }, wanted) => headersPreview(headers, wanted.header) },
+  {
+    name: "Headers",
+    isUsedBy: ({ headers }) => headers.length > 0,
+    cell: ({ headers }, wanted) => headersPreview(headers, wanted.header),
+  },
   { name: "Size", order: (record) => record.size, cell: (record) => bytes(record.size) },
 ];
 
@@ -145,11 +152,14 @@ function sorted(records, { order }, direction, decodedOf) {
 class Record extends Component {
   state = { isOpen: this.props.isOpen };
 
-  shouldComponentUpdate({ record, decoded }, { isOpen }) {
-    return record !== this.props.record || decoded !== this.props.decoded || isOpen !== this.state.isOpen;
+  shouldComponentUpdate({ record, decoded, columns }, { isOpen }) {
+    const hasOtherColumns = columns.map(columnClass).join() !== this.props.columns.map(columnClass).join();
+    return (
+      record !== this.props.record || decoded !== this.props.decoded || isOpen !== this.state.isOpen || hasOtherColumns
+    );
   }
 
-  render({ record, wanted, decoded }, { isOpen }) {
+  render({ record, wanted, decoded, columns }, { isOpen }) {
     const toggle = button(isOpen ? "Collapse" : "Expand", () => this.setState({ isOpen: !isOpen }), {
       "aria-expanded": isOpen,
     });
@@ -157,7 +167,9 @@ class Record extends Component {
       h(
         "tr",
         null,
-        COLUMNS.map((column) => h("td", { class: columnClass(column) }, column.cell(record, wanted, decoded))),
+        columns.map((column) =>
+          h("td", { key: column.name, class: columnClass(column) }, column.cell(record, wanted, decoded)),
+        ),
         h("td", { class: "record-toggle" }, h("div", { class: "tools" }, toggle)),
       ),
       isOpen &&
@@ -166,7 +178,7 @@ class Record extends Component {
           { class: "expanded" },
           h(
             "td",
-            { colspan: COLUMNS.length + 1 },
+            { colspan: columns.length + 1 },
             h("div", { class: "record-fields" }, fields(record, wanted, decoded)),
           ),
         ),
@@ -203,7 +215,7 @@ export class RecordTable extends Component {
       button("Show bytes", () => this.setState({ showsBytes: !showsBytes }), { "aria-pressed": showsBytes }),
       error
         ? state("warn", `Not decoded: ${[error.message, error.hint].filter(Boolean).join("; ")}`)
-        : quiet("Filters and downloads use the stored bytes, not the decoded text."),
+        : quiet("Downloads use the stored bytes, not the decoded text."),
     );
   }
 
@@ -213,7 +225,7 @@ export class RecordTable extends Component {
     const next = direction ? { ascending: "descending" }[direction] : "ascending";
     return h(
       "th",
-      { scope: "col", class: columnClass(column), "aria-sort": direction },
+      { key: column.name, scope: "col", class: columnClass(column), "aria-sort": direction },
       column.order ? button(column.name, () => this.setState({ column, direction: next })) : column.name,
       column.unit && ` (${column.unit})`,
     );
@@ -222,15 +234,17 @@ export class RecordTable extends Component {
   render({ records, isOpen = false, onVisit }, { column, direction, showsBytes }) {
     if (records.length === 0) return null;
     const decodedOf = (record) => (showsBytes ? null : (record.decoded ?? NO_RESULTS));
+    const columns = COLUMNS.filter(({ isUsedBy }) => !isUsedBy || records.some(isUsedBy));
     const row = (record) =>
       h(Record, {
         key: `${record.partition}:${record.offset}`,
         record,
         decoded: decodedOf(record),
+        columns,
         isOpen,
         wanted: this.wanted,
       });
-    const headings = COLUMNS.map((one) => this.heading(one));
+    const headings = columns.map((one) => this.heading(one));
     return h(
       "div",
       { class: "card records" },

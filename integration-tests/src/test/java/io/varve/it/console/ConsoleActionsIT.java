@@ -248,6 +248,7 @@ class ConsoleActionsIT {
     void shouldEncodeAndDecodeRecordsWithTheirSchemas() throws IOException {
         SchemaPages pages = new SchemaPages(browser, nodes);
         pages.encodeAndDecodeRecords();
+        pages.searchDecodedText();
         pages.decodeADeadLetter();
     }
 

@@ -94,8 +94,7 @@ record SchemaPages(Browser browser, VarveServer nodes) {
         paste("value", VALUE).click("Produce").sees("Produced to parcels:0");
         browser.click("Close").sees("Received 1 record", VALUE + " schema ");
 
-        String stored = browser.script(
-                "return import('/console/api.js').then(api => api.call('Read', {topic: 'parcels'})).then(it => it.records[0].value)");
+        String stored = firstValue();
         append(Collections.nCopies(20, stored));
         append(List.of(stored.substring(0, 8), "AH///wEC")); // A truncated value, and one with an unknown id.
         append(List.of("cGxhaW4=", "AAAAAAAAAAc=")); // Text, and the 64-bit integer 7.
@@ -119,6 +118,20 @@ record SchemaPages(Browser browser, VarveServer nodes) {
         browser.sees("parcels-value 1", "Parcel");
     }
 
+    /** The stored bytes contain neither the field's name nor the number's digits. */
+    void searchDecodedText() throws IOException {
+        open("records?topic=parcels&valueContains=%22id%22:+90071992").sees("21 records; no more results", VALUE);
+        assertThat(browser.script("return document.querySelector('mark').textContent"))
+                .isEqualTo("\"id\":90071992");
+        looksRight("decoded-search");
+        browser.click("More filters").click("stored").click("Search").sees("No records; no more results");
+
+        open("records?topic=parcels&valueContains=740993&live=on").sees("● Live");
+        append(List.of("cGxhaW4=", firstValue()));
+        browser.sees("Received 1 record", VALUE);
+        looksRight("decoded-tail");
+    }
+
     void decodeADeadLetter() {
         nodes.client()
                 .admin()
@@ -135,6 +148,11 @@ record SchemaPages(Browser browser, VarveServer nodes) {
         browser.until(
                 "import('/console/search.js').then(it => it.Search.open({topic: 'dlq.couriers'})).then(it => it.left > 0)");
         open("queue?queue=couriers").sees("lost " + VALUE + " schema ");
+    }
+
+    private String firstValue() {
+        return browser.script(
+                "return import('/console/api.js').then(api => api.call('Read', {topic: 'parcels'})).then(it => it.records[0].value)");
     }
 
     private int decodeCalls(String query, String... shown) {
