@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // The pages of the cluster and of a node.
 import { attempt, call } from "./api.js";
+import { checkbox } from "./controls.js";
 import { bytes, count, duration, word } from "./format.js";
+import { internalProblems, PROBLEM_FILTERS } from "./internal.js";
 import {
+  address,
   facts,
   failure,
+  form,
   link,
   nodeLink,
   nothing,
@@ -26,13 +30,15 @@ const diskFree = ({ disk }) =>
     ? state("bad", `${word(disk.status)}, ${bytes(disk.freeBytes)}`)
     : bytes(disk?.freeBytes);
 
-const partitionTable = (title, { error, partitions, nextPageToken }) =>
+/** A section without partitions is omitted, unless it has `controls` that could reveal some. */
+const partitionTable = (title, { error, partitions, nextPageToken }, controls) =>
   error
     ? failure(error)
-    : partitions.length > 0 &&
+    : (partitions.length > 0 || controls) &&
       section(
         nextPageToken ? `${title} (first ${partitions.length})` : title,
-        table(title, partitions, PARTITION_COLUMNS),
+        controls,
+        partitions.length > 0 ? table(title, partitions, PARTITION_COLUMNS) : nothing("No partitions match."),
       );
 
 export async function clusterPage(_query, { nodes, error }) {
@@ -42,7 +48,7 @@ export async function clusterPage(_query, { nodes, error }) {
   const [cluster, ailing, history] = await Promise.all([
     call("DescribeCluster"),
     attempt("ListPartitions", {
-      filters: ["PARTITION_FILTER_UNDER_REPLICATED", "PARTITION_FILTER_OFFLINE"],
+      filters: PROBLEM_FILTERS,
       includeInternal: true,
       pageSize: 20,
     }),
@@ -81,13 +87,24 @@ export async function clusterPage(_query, { nodes, error }) {
   ];
 }
 
-export async function nodePage({ id }, { nodes, error }) {
+const nodeFilters = (query) =>
+  form(
+    { class: "row", role: "search" },
+    (typed) => location.assign(address("node", { id: query.id, ...typed })),
+    checkbox("Internal topics", "internal", query),
+    h("button", { type: "submit" }, "Filter"),
+  );
+
+export async function nodePage(query, { nodes, error }) {
+  const { id, internal } = query;
   const node = nodes?.find((one) => one.id === Number(id));
   if (!node) throw error ?? new Error(`There is no node ${id}.`);
-  const [explained, held, history] = await Promise.all([
+  const [explained, held, history, problems] = await Promise.all([
     attempt("Explain", { nodeId: node.id }),
-    attempt("ListPartitions", { nodeId: node.id, includeInternal: true, pageSize: 100 }),
+    attempt("ListPartitions", { nodeId: node.id, includeInternal: Boolean(internal), pageSize: 100 }),
     nodeHistory(node.id),
+    !internal &&
+      call("ListTopics", { includeInternal: true }).then(({ topics }) => internalProblems(topics, { node: node.id })),
   ]);
   return [
     facts({
@@ -98,6 +115,6 @@ export async function nodePage({ id }, { nodes, error }) {
     }),
     why(explained),
     section("Traffic", plots(history)),
-    partitionTable("Partitions", held),
+    partitionTable("Partitions", held, [nodeFilters(query), problems]),
   ];
 }

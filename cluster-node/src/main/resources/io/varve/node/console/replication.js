@@ -3,6 +3,7 @@
 import { attempt, call, listPartitions } from "./api.js";
 import { button, checkbox, menu, pager, withoutBlanks } from "./controls.js";
 import { count } from "./format.js";
+import { hiddenProblems, PROBLEM_FILTERS } from "./internal.js";
 import {
   address,
   facts,
@@ -44,7 +45,7 @@ async function listing(query, metadataIndex) {
     const request = {
       includeInternal: true,
       nodeId: query.node,
-      filters: query.show === "problems" ? ["PARTITION_FILTER_UNDER_REPLICATED", "PARTITION_FILTER_OFFLINE"] : [],
+      filters: query.show === "problems" ? PROBLEM_FILTERS : [],
     };
     listings.set(query, { metadataIndex, ...(await listPartitions(request, null, MAX_PARTITIONS)) });
   }
@@ -145,17 +146,18 @@ const filters = (query, nodes) =>
     h("button", { type: "submit" }, "Filter"),
   );
 
-function totals(partitions, matching) {
-  const internal = matching.filter((one) => one.internal).length;
-  const total = (tone, test) => {
-    const { length } = partitions.filter(test);
-    return length > 0 ? state(tone, count(length)) : "0";
+function totals(matching) {
+  const total = (test, tone) => {
+    const all = matching.filter(test);
+    const internal = all.filter((one) => one.internal).length;
+    const text = withInternal(all.length - internal, internal);
+    return tone && all.length > 0 ? state(tone, text) : text;
   };
   return facts({
-    Partitions: withInternal(matching.length - internal, internal),
-    "Under-replicated": total("warn", (one) => one.status.startsWith("under-")),
-    Offline: total("bad", (one) => one.status === "offline"),
-    Moving: count(partitions.filter(isMoving).length),
+    Partitions: total(() => true),
+    "Under-replicated": total((one) => one.status.startsWith("under-"), "warn"),
+    Offline: total((one) => one.status === "offline", "bad"),
+    Moving: total(isMoving),
   });
 }
 
@@ -175,9 +177,8 @@ export async function replicationPage(query) {
   const listed = await listing(query, metadataIndex);
   const [, , isShown] = SHOW.find(([value]) => value === query.show) ?? SHOW[0];
   const matching = listed.partitions.filter((one) => matches(one.topic, query) && isShown(one));
-  // As in `varve partition list`, a filter by node or state covers internal topics. A problem is never hidden.
-  const showsInternal = query.internal || query.node || query.show;
-  const partitions = matching.filter((one) => showsInternal || !one.internal || hasProblem(one) || isMoving(one));
+  const isHidden = (one) => one.internal && !query.internal;
+  const partitions = matching.filter((one) => !isHidden(one));
   const alive = new Set(nodes.filter((node) => !node.fenced).map((node) => node.id));
   return [
     replicationViews("Map"),
@@ -191,8 +192,12 @@ export async function replicationPage(query) {
           `The map covers only the first ${count(MAX_PARTITIONS)} partitions. Choose a node, or show only problems.`,
         ),
       ),
-    partitions.length === 0
-      ? nothing("No partitions match. The map includes only the topics that you may describe.")
-      : [totals(partitions, matching), h(ReplicationMap, { query, partitions, nodes, alive })],
+    hiddenProblems(matching.filter(isHidden).filter(hasProblem), query),
+    matching.length > 0
+      ? totals(matching)
+      : nothing("No partitions match. The map includes only the topics that you may describe."),
+    partitions.length > 0
+      ? h(ReplicationMap, { query, partitions, nodes, alive })
+      : matching.length > 0 && nothing("Only partitions of internal topics match. Select Internal topics to see them."),
   ];
 }

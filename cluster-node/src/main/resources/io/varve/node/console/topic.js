@@ -22,7 +22,7 @@ import {
 } from "./parts.js";
 import { h } from "./preact.js";
 import { recordsTab } from "./records.js";
-import { judged, size } from "./topics.js";
+import { judged, localSize, size, totalSize } from "./topics.js";
 import { topicHistory, topicPlot } from "./traffic.js";
 
 /** No call lists the groups of a topic, so the tab describes all groups: up to this many, and not at every refresh. */
@@ -43,10 +43,14 @@ function retention({ configs, tiered }) {
   return [first, second && quiet(` or ${second}`), policies.includes("compact") && quiet(" and compacted")];
 }
 
-/** The sizes of a tiered topic. Uploaded records that are still on disk count in both. */
+/** Uploaded records that are still on disk count in both the local and the remote size. */
 function tierFacts(topic) {
   const total = (field) => bytes(sum(topic.partitions.map((one) => one.tiers?.[field] ?? -1)));
-  return { "Local size": size(topic), "Remote size": total("remoteSizeBytes"), "Upload lag": total("uploadLagBytes") };
+  return {
+    "Local size": localSize(topic.partitions),
+    "Remote size": total("remoteSizeBytes"),
+    "Upload lag": total("uploadLagBytes"),
+  };
 }
 
 function remoteState({ tiers }) {
@@ -80,7 +84,8 @@ async function detailsTab(query) {
   return [
     facts({
       Records: count(sum(found.partitions.map(offsets))),
-      ...(found.tiered ? tierFacts(found) : { Size: size(found) }),
+      Size: totalSize(found),
+      ...(found.tiered && tierFacts(found)),
       Retention: retention(found),
       Partitions: count(found.partitions.length),
       Replicas: found.replicationFactor,
@@ -99,7 +104,7 @@ async function detailsTab(query) {
           ...PARTITION_COLUMNS,
           "#Log start offset": (one) => count(one.logStartOffset),
           "#High watermark": (one) => count(one.highWatermark),
-          "#Size": (one) => bytes(one.sizeBytes),
+          "#Size": (one) => size({ ...found, partitions: [one] }),
         },
       ),
       pager,

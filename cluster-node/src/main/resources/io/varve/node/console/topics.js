@@ -3,6 +3,7 @@
 import { attempt, call } from "./api.js";
 import { checkbox, withoutBlanks } from "./controls.js";
 import { bytes, count, duration, sum, word } from "./format.js";
+import { internalProblems } from "./internal.js";
 import {
   address,
   facts,
@@ -14,6 +15,7 @@ import {
   nodeLink,
   nothing,
   paged,
+  quiet,
   section,
   state,
   table,
@@ -36,7 +38,13 @@ export function judged(topic) {
   return { ...topic, partitions: topic.partitions.map(judge) };
 }
 
-export const size = (topic) => bytes(topic && sum(topic.partitions.map((one) => one.sizeBytes)));
+export const localSize = (partitions) => bytes(sum(partitions.map((one) => one.sizeBytes)));
+
+/** The size of the records in both tiers, each counted once. */
+export const totalSize = ({ tiered, partitions }) =>
+  tiered ? bytes(sum(partitions.map((one) => one.tiers?.totalSizeBytes ?? -1))) : localSize(partitions);
+
+export const size = (topic) => [totalSize(topic), topic.tiered && quiet(` (${localSize(topic.partitions)} local)`)];
 
 function topicState({ partitions }) {
   const ailing = partitions.filter((one) => one.status !== "ok").length;
@@ -73,10 +81,14 @@ export async function topicsPage(query) {
   const names = rows.map((row) => row.name);
   const isFew = names.length > 0 && sum(rows.map((row) => row.partitions)) <= DESCRIBED_PARTITIONS;
   const found = (isFew && (await attempt("DescribeTopics", { names })).topics) || [];
-  const history = await topicHistory(names);
+  const [history, problems] = await Promise.all([
+    topicHistory(names),
+    !query.internal && internalProblems(topics, { filter: query.filter }),
+  ]);
   const described = new Map(found.filter((topic) => !topic.error).map((topic) => [topic.name, judged(topic)]));
   return [
     h("div", { class: "row ends" }, filters(query), totals(topics)),
+    problems,
     rows.length === 0
       ? nothing(query.filter ? "No topic matches the filter." : "There are only internal topics.")
       : table("Topics", rows, {
@@ -84,7 +96,7 @@ export async function topicsPage(query) {
           State: ({ name }) => (described.has(name) ? topicState(described.get(name)) : "–"),
           "#In": ({ name }) => rateTrend(history, name, "produced"),
           "#Out": ({ name }) => rateTrend(history, name, "consumed"),
-          "#Size": ({ name }) => size(described.get(name)),
+          "#Size": ({ name }) => (described.has(name) ? size(described.get(name)) : "–"),
           "#Partitions": (row) => count(row.partitions),
           "#Replicas": (row) => row.replicationFactor,
           Durability: (row) => row.durability,

@@ -150,7 +150,8 @@ class ConsoleIT {
         assertThat(topics).doesNotContain("__consumer_offsets");
         browser.click("internal").click("Filter").sees("__consumer_offsets");
         browser.click("Cluster").sees("Topics " + counts.group(1), "Partitions " + counts.group(2));
-        browser.click("node 1").sees("__consumer_offsets:0");
+        assertThat(browser.click("node 1").sees("orders:")).doesNotContain("__consumer_offsets");
+        browser.click("internal").click("Filter").sees("__consumer_offsets:0");
         browser.click("Replication").sees("Partitions " + counts.group(2), "orders:0");
     }
 

@@ -130,6 +130,93 @@ class ConsoleRecordsIT {
         assertThat(browser.sees("3 records;")).containsSubsequence("offset 2", "offset 1", "offset 0");
     }
 
+    @Test
+    void shouldGiveValuesTheRoomAndWrapThemBetweenTheirNumbersAndWords(VarveServer nodes) throws IOException {
+        create(nodes, NewTopic.of("t", 1));
+        try (var producer =
+                nodes.client().producer(Serde.string(), Serde.string()).build()) {
+            producer.sendSync(ProducerRecord.of(
+                    "t", "{" + "\"amountInCents\":1234567890123,\"on\":\"2026-01-31\",".repeat(5) + "\"a\":0}"));
+        }
+
+        assertThat(browser.open(nodes.http(1) + "#records?topic=t").sees("1 record;"))
+                .doesNotContain("(null)", "Headers");
+
+        browser.looksRight("records-wrapped");
+        assertThat(browser.script("""
+                const width = selector => document.querySelector(selector).offsetWidth;
+                return Math.round(100 * width('td.record-value') / width('.records table'))"""))
+                .asInt()
+                .as("the values' percentage of the table's width")
+                .isGreaterThan(55);
+        assertThat(browser.script("""
+                const value = document.querySelector('td.record-value pre');
+                const broken = new Set();
+                for (let width = 200; width < 400; width += 7) {
+                  value.style.width = `${width}px`;
+                  const texts = document.createTreeWalker(value, NodeFilter.SHOW_TEXT);
+                  while (texts.nextNode()) {
+                    for (const word of texts.currentNode.data.matchAll(/[\\w-]+/g)) {
+                      const range = new Range();
+                      range.setStart(texts.currentNode, word.index);
+                      range.setEnd(texts.currentNode, word.index + word[0].length);
+                      if (range.getClientRects().length > 1) broken.add(word[0]);
+                    }
+                  }
+                }
+                return [...broken].join()"""))
+                .as("the words and numbers that span two lines")
+                .isEmpty();
+    }
+
+    @Test
+    void shouldShowTheWholeAndTheLocalSizeOfATieredTopic(VarveServer nodes) {
+        create(nodes, NewTopic.of("t", 1));
+        // These nodes have no remote store, so the tiers are added to their response.
+        browser.open(nodes.http(1) + "#topics").script("""
+                const real = fetch;
+                window.fetch = async (url, request) => {
+                  const response = await real(url, request);
+                  if (!url.endsWith('/DescribeTopics')) return response;
+                  const { topics: [topic] } = await response.json();
+                  const tiers = { remoteSizeBytes: 26 << 20, totalSizeBytes: 27 << 20 };
+                  return Response.json({ topics: [{ ...topic, tiered: true, partitions: [{ ...topic.partitions[0], sizeBytes: 4 << 20, tiers }] }] });
+                }""");
+
+        browser.sees("27 MiB (4 MiB local)");
+        browser.click("t")
+                .clickTab("Details")
+                .sees("Size 27 MiB Local size 4 MiB Remote size 26 MiB", "27 MiB (4 MiB local)");
+    }
+
+    @Test
+    void shouldListInternalPartitionsOnlyOnRequestButWarnOfTheirProblems(VarveServer nodes) throws IOException {
+        browser.open(nodes.http(1) + "#groups").script("""
+                const placed = { partition: 0, leader: 1, replicas: [1, 2], addingReplicas: [], removingReplicas: [] };
+                const all = [{ ...placed, topic: '__hidden', internal: true, isr: [1], status: 'under-replicated' },
+                  { ...placed, topic: 'own', isr: [1, 2], status: 'ok' }];
+                const real = fetch;
+                window.fetch = async (url, request) => {
+                  const { includeInternal, filters = [] } = JSON.parse(request.body);
+                  if (url.endsWith('/ListTopics'))
+                    return Response.json({ topics: all.map(it => ({ name: it.topic, internal: it.internal, partitions: 1 })) });
+                  if (!url.endsWith('/ListPartitions')) return real(url, request);
+                  const partitions = all.filter(it => it.internal ? includeInternal : filters.length === 0);
+                  return Response.json({ partitions, errors: [], nextPageToken: '' });
+                }""");
+
+        for (String page :
+                List.of("topics", "node?id=1", "replication", "replication?node=1", "replication?show=problems")) {
+            browser.open(nodes.http(1) + "#groups").sees("consumer group");
+            assertThat(browser.open(nodes.http(1) + "#" + page)
+                            .sees("Internal topics have 1 under-replicated partition"))
+                    .as(page)
+                    .doesNotContain("__hidden");
+        }
+        browser.looksRight("internal-problems");
+        assertThat(browser.click("Show them").sees("__hidden:0")).doesNotContain("Internal topics have");
+    }
+
     private String marks() {
         return browser.script("return [...document.querySelectorAll('mark')].map(it => it.textContent).join('|')");
     }
