@@ -168,6 +168,7 @@ public final class Diagnostics {
                 .of(caller)
                 .thenCombine(mqtt.notices(caller, context.image().get(), MQTT_HEALTH_TIMEOUT), Diagnostics::concat)
                 .thenCombine(RejoinNotices.of(context.image().get(), context.nodes()), Diagnostics::concat)
+                .thenCombine(ListenerNotices.of(context.image().get(), context.nodes()::settings), Diagnostics::concat)
                 .thenCombineAsync(
                         ask(source -> source.ofCluster(caller)),
                         (own, more) -> more.stream().reduce(own, Diagnostics::concat),

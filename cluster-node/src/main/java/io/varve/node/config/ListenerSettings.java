@@ -95,6 +95,7 @@ final class ListenerSettings {
             String details = (l.protocol().isAdvertised() ? ", advertised " + l.advertised() : "")
                     + (limit == null ? "" : ", connections.per.address " + limit)
                     + (proxies.isEmpty() ? "" : ", trusted.proxies " + String.join(" ", proxies));
+            // The health checks of other nodes, also of other releases, read the protocol from the start of this text.
             values.show(KEY + "." + l.name(), options + "bind " + l.bind() + details, KEY);
         }
         return listeners;

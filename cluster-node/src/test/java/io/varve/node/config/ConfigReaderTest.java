@@ -329,6 +329,20 @@ public class ConfigReaderTest {
                 .containsKeys("storage.directories", "raft.directory", "listeners.public");
     }
 
+    /** The health checks of other nodes rely on this form. */
+    @Test
+    void shouldBeginTheSettingOfAListenerWithItsProtocol() throws ConfigException {
+        var environment = Map.of(
+                "VARVE_NODE_LISTENERS",
+                "public=127.0.0.1:1,a:mqtt=127.0.0.1:2,b:mqtt-ws=127.0.0.1:3,c:schema-registry=127.0.0.1:4");
+        var loaded =
+                new ConfigReader(environment, new FakeTopicDefaults(), Features.SETTINGS).read("node.yaml", MINIMAL);
+
+        assertThat(setting(loaded, "listeners.a").value()).startsWith("mqtt,");
+        assertThat(setting(loaded, "listeners.b").value()).startsWith("mqtt-ws,");
+        assertThat(setting(loaded, "listeners.c").value()).startsWith("schema-registry,");
+    }
+
     @Test
     void shouldReportTheOriginAndDefaultOfEverySetting() throws ConfigException {
         var environment = Map.of("VARVE_NODE_IO_THREADS", "4");
