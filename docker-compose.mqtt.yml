@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Adds MQTT to the cluster of docker-compose.yml:
-#   docker compose -f docker-compose.yml -f docker-compose.mqtt.yml up -d
+#   ./compose-features add mqtt
+#   docker compose up -d
 #
 #                    from this host               from containers in this network
 #   MQTT             localhost:1883, 1983, 2083   varve-1:1883, varve-2:1883, varve-3:1883

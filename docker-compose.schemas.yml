@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Adds the schema registry's REST API to the cluster of docker-compose.yml:
-#   docker compose -f docker-compose.yml -f docker-compose.schemas.yml up -d
+#   ./compose-features add schemas
+#   docker compose up -d
 #
 #   from this host                    http://localhost:8081, 8181, 8281
 #   from containers in this network   http://varve-1:8081, http://varve-2:8081, http://varve-3:8081

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Gives the cluster of docker-compose.yml a remote store, on a volume that all nodes share:
-#   docker compose -f docker-compose.yml -f docker-compose.tiering.yml up -d
+#   ./compose-features add tiering
+#   docker compose up -d
 #
 # It is a separate file because the nodes of older images refuse the setting.
 # docker compose down --volumes also deletes this volume, and with it the backups.

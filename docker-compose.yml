@@ -7,22 +7,15 @@
 #   Kafka protocol   localhost:9092, 9192, 9292   varve-1:9094, varve-2:9094, varve-3:9094
 #   console          http://localhost:7180
 #
-# Add a fourth node, which is not a voter of the metadata quorum:
-#   docker-compose up -d varve-4
-# Add MQTT at localhost:1883:
-#   docker compose -f docker-compose.yml -f docker-compose.mqtt.yml up -d
-# Add the schema registry at http://localhost:8081:
-#   docker compose -f docker-compose.yml -f docker-compose.schemas.yml up -d
-# Add a remote store for tiered topics and backups:
-#   docker compose -f docker-compose.yml -f docker-compose.tiering.yml up -d
-# Add Prometheus at localhost:9090 and Grafana at localhost:3000:
-#   docker-compose --profile monitoring up -d
+# Add any of these features, which .env then keeps for every later command. ./compose-features --help describes them.
+#   ./compose-features add secure mqtt schemas tiering four monitoring
+#   docker compose up -d
 # This file works with docker-compose 1.28 or later and with docker compose.
 
 x-environment: &environment
   VARVE_NODE_CLUSTER_ID: ${VARVE_CLUSTER_ID:-VmFydmVDb21wb3NlRGVtbw}
   VARVE_NODE_QUORUM_VOTERS: 1@varve-1:7173:7172,2@varve-2:7173:7172,3@varve-3:7173:7172
-  # There is no authentication or TLS, so ports are published on 127.0.0.1 only (docs/security.md).
+  # Without docker-compose.secure.yml there is no authentication or TLS, so ports are published on 127.0.0.1 only.
   VARVE_NODE_SECURITY: open
   VARVE_NODE_PEER_BIND: 0.0.0.0:7172
   VARVE_NODE_RAFT_BIND: 0.0.0.0:7173

@@ -1,8 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Scrapes the nodes of docker-compose.yml. If security is on, add these lines to the job:
-#   scheme: https
-#   tls_config: {ca_file: ca.crt}
-#   authorization: {credentials_file: token}     # the token in the nodes' http.token.file
+# Scrapes the nodes of docker-compose.yml. With security on, prometheus-secure.yaml replaces this file.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

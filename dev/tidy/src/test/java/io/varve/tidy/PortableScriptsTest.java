@@ -15,6 +15,7 @@ class PortableScriptsTest {
     private static final List<String> SCRIPTS = List.of(
             "varve",
             "mvnw",
+            "compose-features",
             "distribution/src/main/dist/bin/varve",
             "distribution/src/build/tree",
             "proto/src/build/release");
