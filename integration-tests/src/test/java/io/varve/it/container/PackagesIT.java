@@ -3,8 +3,11 @@ package io.varve.it.container;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.it.process.Commands;
 import io.varve.it.process.NodeProcess;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -73,6 +76,35 @@ class PackagesIT {
     }
 
     @Test
+    void shouldShipComposeInTheArchiveAndOnlyThePublicProtocolInBothPackages() throws Exception {
+        List<String> archive = run("tar tzf /packages/varve-*.tar.gz | cut -d / -f 2- | grep '[^/]$'")
+                .lines()
+                .toList();
+        List<String> debian =
+                run("dpkg-deb -x /packages/varve_*.deb /tmp/deb && cd /tmp/deb/usr/share/varve && find * -type f")
+                        .lines()
+                        .toList();
+
+        assertThat(archive)
+                .contains("README.md", "Dockerfile", ".dockerignore", ".env", "compose-features")
+                .contains("deploy/prometheus/prometheus-secure.yaml", "deploy/grafana/boards/varve.json")
+                .containsAll(sources("docker-compose*.yml"))
+                .noneMatch(file -> file.startsWith("secrets/"));
+        assertThat(archive)
+                .filteredOn(file -> file.startsWith("examples/"))
+                .containsExactlyInAnyOrderElementsOf(sources("examples/grpc"));
+        List<String> protocol = sources("proto/src/main/proto/varve/v1").stream()
+                .map(file -> file.replace("src/main/proto/", ""))
+                .toList();
+        for (List<String> files : List.of(archive, debian)) {
+            assertThat(files)
+                    .filteredOn(file -> file.startsWith("proto/"))
+                    .isNotEmpty()
+                    .containsExactlyInAnyOrderElementsOf(protocol);
+        }
+    }
+
+    @Test
     void shouldKeepDataAndSettingsWhenThePackageIsReplacedAndUntilItIsPurged() throws Exception {
         run(WITHOUT_SYSTEMD + """
                 dpkg --force-depends -i /packages/varve_*.deb
@@ -96,6 +128,12 @@ class PackagesIT {
         run(
                 "dpkg -r varve && [ ! -e /usr/bin/varve ] && [ -e /var/lib/varve/meta.properties ] && [ -e /etc/varve/node.yaml ]");
         run("dpkg -P varve && [ ! -e /var/lib/varve ] && [ ! -e /etc/varve ]");
+    }
+
+    private static List<String> sources(String... pathspecs) throws IOException {
+        List<String> command = new ArrayList<>(List.of("git", "-C", ComposeProject.SOURCES.toString(), "ls-files"));
+        command.addAll(List.of(pathspecs));
+        return Commands.run(command).lines().toList();
     }
 
     private String runAsSomebody(String script) throws IOException, InterruptedException {
