@@ -16,6 +16,11 @@ need_tools() { # TOOL...
       browser) packages+=(chromium chromium-driver fonts-dejavu-core) ;;
       loop-devices) packages+=(e2fsprogs util-linux mount) ;;
       python-grpc) packages+=(python3-grpcio python3-protobuf protobuf-compiler protobuf-compiler-grpc libprotobuf-dev) ;;
+      go-grpc)
+        # With the default version 1.3 of the older protobuf library, gRPC cannot encode what protoc-gen-go generates.
+        packages+=(golang-go golang-github-golang-protobuf-1-5-dev golang-google-grpc-dev golang-google-protobuf-dev)
+        packages+=(protobuf-compiler libprotobuf-dev protoc-gen-go protoc-gen-go-grpc)
+        ;;
       ruff) from_conda_forge ruff ruff ruff=0.16.9 ;;
       seaweedfs) from_conda_forge seaweedfs weed seaweedfs=4.18 ;;
       minio) from_conda_forge minio minio minio-server=2025.01.20.14.49.07 ;;
