@@ -53,6 +53,9 @@ public final class ConsumeSession {
     /** A read may wait for the budget of its leader, or for the remote store. */
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
 
+    /** A read that takes longer passes its turn on, so that a hanging leader or store does not stop the other streams. */
+    private static final long TURN_MILLIS = 500;
+
     private static final long HELD_BYTES_MAX = 2 << 20;
 
     /** The transport of a stream. No method may block. */
@@ -80,6 +83,8 @@ public final class ConsumeSession {
     private final long startNanos = System.nanoTime();
     private final CompletableFuture<StreamMember> member = new CompletableFuture<>();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private final Runnable onTurn = () -> execute(this::useTurn);
+    private boolean hasTurn; // guarded by this
     private long unflushedBytes; // guarded by this
     private long timerMillis = Long.MAX_VALUE; // guarded by this
 
@@ -178,6 +183,15 @@ public final class ConsumeSession {
         }
     }
 
+    private synchronized void useTurn() {
+        hasTurn = true;
+        run(core -> {});
+        if (hasTurn) {
+            hasTurn = false;
+            node.turns.giveBack();
+        }
+    }
+
     private synchronized void run(Consumer<StreamMember> event) {
         StreamMember core = member.join();
         long nowMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
@@ -248,15 +262,21 @@ public final class ConsumeSession {
                     .setLeaderEpoch(Math.max(knownEpoch, request.getLastReadEpoch()))
                     .build();
             permits.readStarted();
-            var unused = plane.router()
-                    .toPartition(topicId, read.getPartition())
-                    .call(fenced, ForwardConsumeResponse.class, READ_TIMEOUT, Effect.QUERY, this::readHere)
+            CompletableFuture<Void> done = CompletableFuture.completedFuture(
+                            plane.router().toPartition(topicId, read.getPartition()))
+                    .thenCompose(route -> route.call(
+                            fenced, ForwardConsumeResponse.class, READ_TIMEOUT, Effect.QUERY, this::readHere))
                     .whenComplete((found, failure) -> permits.readEnded())
                     .thenAccept(found -> arrived(read, found.getRead(), answered, failed))
                     .exceptionally(failure -> {
                         post(core -> failed.accept(BrokerException.errorOf(failure)));
                         return null;
                     });
+            if (read.getMaxWaitMs() == 0) {
+                var unused = done.copy()
+                        .completeOnTimeout(null, TURN_MILLIS, TimeUnit.MILLISECONDS)
+                        .thenRun(node.turns::giveBack);
+            }
         }
 
         private CompletableFuture<ForwardConsumeResponse> readHere(ForwardConsumeRequest request) {
@@ -294,7 +314,7 @@ public final class ConsumeSession {
         }
 
         @Override
-        public int roomBytes() {
+        public int admitRead() {
             int throttleMillis = memory.throttleMillis();
             if (throttleMillis > 0) {
                 long nowMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
@@ -302,11 +322,14 @@ public final class ConsumeSession {
             }
             // A client with a quota gets no more than a second's worth at a time.
             long quota = caller.consumeQuota();
-            return unflushedBytes > 0 || throttleMillis > 0
+            long room = unflushedBytes > 0 || throttleMillis > 0
                     ? 0
-                    : (int) Math.min(
-                            memory.roomBytes(HELD_BYTES_MAX, () -> post(core -> {})),
-                            quota == 0 ? Long.MAX_VALUE : quota);
+                    : memory.roomBytes(HELD_BYTES_MAX, () -> post(core -> {}));
+            if (room == 0 || !(hasTurn || node.turns.tryTake(onTurn))) {
+                return 0;
+            }
+            hasTurn = false;
+            return (int) Math.min(room, quota == 0 ? Long.MAX_VALUE : quota);
         }
 
         @Override

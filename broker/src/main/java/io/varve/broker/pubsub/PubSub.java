@@ -35,10 +35,13 @@ public final class PubSub {
     /** Bounds a node's streams and their partitions together. Each partition has one read in flight, and a peer connection carries 10,000 calls. */
     static final int CONSUMED_MAX = 8_000;
 
+    private static final int BACKLOG_READS_MAX = 8;
+
     final DataPlane plane;
     final GroupOperations groups;
     final PubSubLeader leader;
     final Semaphore consumed = new Semaphore(CONSUMED_MAX);
+    final ReadTurns turns = new ReadTurns(BACKLOG_READS_MAX);
     private final AutoTopicCreator creator;
 
     public PubSub(DataPlane plane, GroupOperations groups, AutoTopicCreator creator) {

@@ -30,8 +30,11 @@ public interface MemberPorts {
     /** If the node has no room for the records, the answer has none, and its next offset is the requested one. */
     void read(ForwardConsumeRequest request, Consumer<ReadResponse> answered, Consumer<Error> failed);
 
-    /** Returns how many bytes the transport, the quota and the read budget allow now. After 0, an event follows when that changes. */
-    int roomBytes();
+    /**
+     * Admits one {@link #read} without a wait, which must follow at once, and returns how many bytes it may ask for. It returns 0 while the transport,
+     * the quota, the read budget or other streams allow none. An event follows when that changes.
+     */
+    int admitRead();
 
     void send(ConsumeResponse response);
 

@@ -134,7 +134,7 @@ final class PartitionReads {
         locate(unlocated);
         hasWaitingBacklog = false;
         for (Cursor cursor : behind) {
-            int roomBytes = room() < settings.recordsPerResponse() ? 0 : ports.roomBytes();
+            int roomBytes = room() < settings.recordsPerResponse() ? 0 : ports.admitRead();
             if (roomBytes == 0) {
                 hasWaitingBacklog = true;
                 return;

@@ -292,7 +292,7 @@ final class MemberWorld implements MemberPorts {
     }
 
     @Override
-    public int roomBytes() {
+    public int admitRead() {
         if (random.nextDouble() < faults) {
             later(() -> {});
             return 0;
