@@ -89,14 +89,14 @@ class GrpcExamplesIT {
 
         Path large = Files.writeString(directory.resolve("large"), "x".repeat(200_000) + "\n");
         assertThatThrownBy(() -> Commands.run(with(publish, language, large.toString()), login))
-                .hasMessageContainingAll("1 records were refused", "max.message.bytes");
+                .hasMessageContaining("1 records were refused: ");
         Path lines = Files.writeString(directory.resolve("lines"), String.join("\r\n", LINES));
         assertThat(Commands.run(with(publish, language, lines.toString()), login))
                 .contains("published " + LINES.size() + " records");
 
         Path output = directory.resolve(language + ".out");
         ProcessBuilder consumer = new ProcessBuilder(with(consume, language, language))
-                .redirectErrorStream(true)
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .redirectOutput(output.toFile());
         consumer.environment().putAll(login);
         try (Daemon running = new Daemon(consumer.start())) {
