@@ -6,7 +6,7 @@ const loader = require("@grpc/proto-loader");
 
 // The .proto files are in the first directory in a checkout, and in the second in the archive.
 const includeDirs = [`${__dirname}/../../../proto/src/main/proto`, `${__dirname}/../../../proto`];
-const definition = loader.loadSync("varve/v1/pubsub_service.proto", { includeDirs, longs: String, defaults: true });
+const definition = loader.loadSync("varve/v1/pubsub_service.proto", { includeDirs, longs: Number, defaults: true });
 const { PubSubService } = grpc.loadPackageDefinition(definition).varve.v1;
 
 const retries = {
@@ -33,4 +33,5 @@ function credentials({ VARVE_CA, VARVE_USER, VARVE_PASSWORD_FILE: file, VARVE_PA
 exports.connect = () =>
   new PubSubService(process.env.VARVE_ADDRESS || "localhost:7171", credentials(process.env), {
     "grpc.service_config": JSON.stringify({ methodConfig: [retries] }),
+    "grpc-node.flow_control_window": 4 << 20, // The default of 64 KiB is smaller than one response.
   });
