@@ -11,6 +11,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.storage.LogException.Kind;
 import io.varve.storage.file.RealFiles;
+import io.varve.storage.testkit.SimFs;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,6 +19,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class PartitionLogTest extends LogFixture {
     private static final LogSettings SMALL =
@@ -217,6 +220,49 @@ class PartitionLogTest extends LogFixture {
 
         assertThat(log.logStartOffset()).isEqualTo(2);
         assertThat(log.producerSnapshot(2)).isPresent();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"RENAME, 2", "FORCE_DIRECTORY, 4"})
+    void shouldKeepTheSnapshotAtTheStoredStartHoweverManyCheckpointsFail(SimFs.Operation firstFailure, long stored)
+            throws Exception {
+        failCheckpoints(firstFailure);
+
+        files.crash();
+        open();
+
+        assertThat(log.logStartOffset()).isEqualTo(stored);
+        assertThat(log.producerSnapshot(stored).map(ProducerSnapshot::endOffset))
+                .contains(stored);
+    }
+
+    @Test
+    void shouldDeleteTheSnapshotsOfFailedCheckpointsAfterOneSucceeds() throws Exception {
+        failCheckpoints(SimFs.Operation.RENAME);
+
+        directory.checkpoint();
+        log.writeProducerSnapshot(14, ByteBuffer.allocate(1));
+
+        assertThat(log.producerSnapshot(11)).isEmpty();
+        assertThat(log.producerSnapshot(12)).isPresent();
+    }
+
+    /** Advances the start to 12 in steps of 2, of which only the first gets a successful checkpoint. */
+    private void failCheckpoints(SimFs.Operation firstFailure) throws Exception {
+        create(LogSettings.DEFAULT);
+        append(log, 10, new ArrayList<>());
+        log.flush().join();
+        log.checkpointHighWatermark(20);
+        for (long start = 2; start <= 12; start += 2) {
+            log.writeProducerSnapshot(start, ByteBuffer.allocate(1));
+            log.expireBelow(start, 20).join();
+            if (start == 2) {
+                directory.checkpoint();
+            } else {
+                files.failAfter(start == 4 ? firstFailure : SimFs.Operation.RENAME, 1);
+                assertThatThrownBy(directory::checkpoint).isInstanceOf(LogException.class);
+            }
+        }
     }
 
     @Test

@@ -20,7 +20,6 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,6 +40,15 @@ final class Checkpoints {
     private static final int BALLAST_BYTES = 256 << 10;
     /** The ballast is recreated only with this much free space, because with less the logs need it more. */
     private static final int ROOM_FOR_BALLAST_BYTES = 64 * BALLAST_BYTES;
+
+    /** The logs whose checkpoints the file stores. */
+    interface Source {
+        /** Returns the checkpoints to store now. */
+        Map<LogId, Checkpoint> currentCheckpoints();
+
+        /** Reports that one of them is durable, before any later ones are collected. */
+        default void checkpointStored(LogId id, Checkpoint checkpoint) {}
+    }
 
     private final FileStore files;
     private final Path path;
@@ -77,10 +85,8 @@ final class Checkpoints {
     /**
      * Durably writes the checkpoints. Callers that wait for a write in progress share the next one, so many logs that delete segments at
      * the same time need few writes.
-     *
-     * @param current returns the checkpoints as of the moment when it is called
      */
-    void write(Supplier<Map<LogId, Checkpoint>> current) throws IOException {
+    void write(Source logs) throws IOException {
         long request = requests.incrementAndGet();
         synchronized (this) {
             if (request <= coveredRequest) {
@@ -88,7 +94,9 @@ final class Checkpoints {
             }
             long lastRequest = requests.get(); // must be read before the checkpoints are collected
             List<LogId> removed = List.copyOf(removedLogs);
-            replaceIfChanged(current.get());
+            Map<LogId, Checkpoint> current = logs.currentCheckpoints();
+            replaceIfChanged(current);
+            current.forEach(logs::checkpointStored);
             removed.forEach(removedLogs::remove);
             coveredRequest = lastRequest;
         }
@@ -100,9 +108,9 @@ final class Checkpoints {
     }
 
     /** Ensures that the file has no checkpoint of an earlier log with this id, which would make the new, empty log look damaged. */
-    void purge(LogId id, Supplier<Map<LogId, Checkpoint>> current) throws IOException {
+    void purge(LogId id, Source logs) throws IOException {
         if (removedLogs.contains(id)) {
-            write(current);
+            write(logs);
         }
     }
 

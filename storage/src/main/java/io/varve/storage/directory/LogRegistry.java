@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Thread-safe.</i>
  */
-final class LogRegistry {
+final class LogRegistry implements Checkpoints.Source {
     private final OpenDirectory directory;
     private final Catalogue catalogue;
     private final EpochFile epochs;
@@ -122,7 +122,7 @@ final class LogRegistry {
                     existing.configure(each.getValue());
                 } else {
                     directory.requireOpen();
-                    checkpoints.purge(id, this::currentCheckpoints);
+                    checkpoints.purge(id, this);
                     created.put(
                             id, SegmentedLog.open(id, directory, each.getValue(), Checkpoint.NONE, EpochChain.EMPTY));
                 }
@@ -214,8 +214,16 @@ final class LogRegistry {
         directory.journal().truncate(id, 0); // otherwise a log recreated under this id would recover the old batches
     }
 
-    /** Returns the checkpoints to store now. */
-    Map<LogId, Checkpoint> currentCheckpoints() {
+    @Override
+    public void checkpointStored(LogId id, Checkpoint checkpoint) {
+        SegmentedLog log = logs.get(id);
+        if (log != null) {
+            log.checkpointStored(checkpoint);
+        }
+    }
+
+    @Override
+    public Map<LogId, Checkpoint> currentCheckpoints() {
         Map<LogId, Checkpoint> all = new TreeMap<>(damagedCheckpoints);
         logs.forEach((id, log) -> {
             Checkpoint checkpoint = log.checkpoint();

@@ -215,7 +215,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     @Override
     public void checkpoint() throws LogException {
         try {
-            checkpoints.write(registry::currentCheckpoints);
+            checkpoints.write(registry);
         } catch (IOException e) {
             throw LogException.of(path + ": writing checkpoints", e);
         }

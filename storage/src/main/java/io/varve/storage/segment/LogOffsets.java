@@ -3,6 +3,7 @@ package io.varve.storage.segment;
 
 import io.varve.storage.LogException;
 import io.varve.storage.LogException.Kind;
+import java.util.Arrays;
 import java.util.stream.LongStream;
 
 /**
@@ -17,15 +18,14 @@ import java.util.stream.LongStream;
  */
 final class LogOffsets {
     private static final long NO_RESET = -1;
+    private static final long[] NO_STARTS = {};
 
     private final LogHome home;
     private volatile long start;
     /** The log start offset that is known to be in the checkpoint file. It exceeds {@link #start} only during a reset. */
     private volatile long durableStart;
-    /** The last two different starts that {@link #checkpoint} has returned. The checkpoint file may have either. Guarded by this. */
-    private long offeredStart;
-
-    private long earlierOfferedStart;
+    /** The starts of the last stored checkpoint and of all later ones, since a failed write may have replaced the file. Guarded by this. */
+    private long[] offeredStarts = NO_STARTS;
     /** The offset below which all records are flushed in the segments. */
     private volatile long segmentFlushedEnd;
     /** The offset below which all records are flushed, either in the segments or in the journal. */
@@ -90,16 +90,24 @@ final class LogOffsets {
 
     private synchronized long offerStart() {
         long now = start;
-        if (now != offeredStart) {
-            earlierOfferedStart = offeredStart;
-            offeredStart = now;
+        int count = offeredStarts.length;
+        if (count == 0 || now != offeredStarts[count - 1]) {
+            offeredStarts = Arrays.copyOf(offeredStarts, count + 1);
+            offeredStarts[count] = now;
         }
         return now;
     }
 
+    /** Records that the checkpoint file durably has this checkpoint. No later write of that file may have begun. */
+    synchronized void stored(Checkpoint checkpoint) {
+        if (offeredStarts.length > 1) {
+            offeredStarts = new long[] {checkpoint.logStartOffset()};
+        }
+    }
+
     /** Returns the log start offset, and those to which a crash can revert it. */
     synchronized LongStream possibleStarts() {
-        return LongStream.of(start, durableStart, offeredStart, earlierOfferedStart);
+        return LongStream.concat(LongStream.of(start, durableStart), LongStream.of(offeredStarts));
     }
 
     /** Records the end of the chunks that were handed to the I/O task, which may already have written them. */

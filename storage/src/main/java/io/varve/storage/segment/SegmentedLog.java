@@ -249,6 +249,11 @@ public final class SegmentedLog implements PartitionLog {
         return state.health.checkpoint();
     }
 
+    /** Reports that a {@link #checkpoint} is durable, before the next one is collected. */
+    public void checkpointStored(Checkpoint checkpoint) {
+        state.offsets.stored(checkpoint);
+    }
+
     @Override
     public ByteBuf read(long offset, int maxBytes, long endOffsetExclusive, ByteBufAllocator allocator, ReadCache cache)
             throws LogException {
