@@ -144,6 +144,30 @@ final class Dispatcher {
         return records > 0 || hasWaiting();
     }
 
+    /** What the waiting workers would take if it were read. */
+    enum Shortage {
+        NONE,
+        /** Each of them holds an abandoned suspect, or has records on their way (Q7). */
+        EXCEPT_ABANDONED,
+        ANY;
+
+        boolean excludes(Run run) {
+            return this == EXCEPT_ABANDONED && run.wasAbandoned && run.failures >= SUSPECT_FAILURES;
+        }
+    }
+
+    /** Must follow a {@link #dispatch} that left room, so that every waiting worker has declined the ready records in the cache. */
+    Shortage shortage() {
+        if (!hasWaiting()) {
+            return Shortage.NONE;
+        } else if (nextCached(0) < 0) {
+            return Shortage.ANY;
+        }
+        return waiting.stream().map(Worker::demand).anyMatch(demand -> demand.records() > 0 && demand.isAlone())
+                ? Shortage.EXCEPT_ABANDONED
+                : Shortage.NONE;
+    }
+
     boolean hasWaiting() {
         while (!waiting.isEmpty()) {
             Worker first = waiting.iterator().next();

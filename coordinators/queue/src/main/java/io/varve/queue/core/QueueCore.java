@@ -119,8 +119,9 @@ public final class QueueCore {
             if (context.port.isMemoryShort()) {
                 cache.dropUnready();
             }
-            boolean isStarved = dispatcher.hasWaiting();
-            boolean awaitsRetries = retries.readIfNeeded(isStarved);
+            Dispatcher.Shortage shortage = dispatcher.shortage();
+            boolean isStarved = shortage != Dispatcher.Shortage.NONE;
+            boolean awaitsRetries = retries.readIfNeeded(shortage);
             boolean isLow = table.readyRecords() <= 2 * dispatcher.grantedRecords();
             if (table.unscanned.isEmpty() && (isLow || (isStarved && !awaitsRetries))) { // Q15
                 head.readMore(dispatcher.grantedBytes());

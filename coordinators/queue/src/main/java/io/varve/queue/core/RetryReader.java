@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.queue.core;
 
+import io.varve.queue.core.Dispatcher.Shortage;
 import io.varve.queue.core.QueueObserver.Outcome;
 import java.util.List;
 
@@ -37,18 +38,14 @@ final class RetryReader {
         this.cache = cache;
     }
 
-    /**
-     * Returns whether a read is in flight that is likely to succeed.
-     *
-     * @param isStarved whether a worker waits although it was offered all records in the cache
-     */
-    boolean readIfNeeded(boolean isStarved) {
+    /** Returns whether a read is in flight that is likely to succeed. */
+    boolean readIfNeeded(Shortage shortage) {
         if (readsInFlight == 0 && context.steadyMillis >= retryMillis) {
             hasWaveFailed = false;
             if (!table.unscanned.isEmpty()) {
                 read(table.unscanned.first().first, SCAN_BYTES);
             } else if (context.steadyMillis >= nextWaveMillis) {
-                readReady(isStarved);
+                readReady(shortage);
             }
         }
         return readsInFlight > 0 && failedOffset == NONE;
@@ -59,11 +56,12 @@ final class RetryReader {
      * read serves more records the further the core is behind. After a failure the following records come first too, so that one damaged batch does not
      * stop all retries.
      */
-    private void readReady(boolean isStarved) {
+    private void readReady(Shortage shortage) {
+        boolean isStarved = shortage != Shortage.NONE;
         long from = Math.max(failedOffset + 1, isStarved && !isSweepComplete ? sweptOffset : 0);
-        long offset = firstUncached(from, isStarved);
+        long offset = firstUncached(from, isStarved, shortage);
         if (offset == NONE && from > 0) {
-            offset = firstUncached(0, isStarved);
+            offset = firstUncached(0, isStarved, shortage);
         }
         boolean mayReadSeveral = isStarved && failedOffset == NONE && !context.port.isMemoryShort();
         int leastBytes = Math.max(MIN_READ_BYTES, batchBytes);
@@ -75,7 +73,7 @@ final class RetryReader {
             long bytes = last == offset ? leastBytes : (last - offset) * offsetBytes + 2L * leastBytes;
             read(offset, (int) Math.min(bytes, MAX_READ_BYTES));
             waveBytes += bytes;
-            offset = firstUncached(last + 1, true);
+            offset = firstUncached(last + 1, true, shortage);
         }
         isSweepComplete = offset == NONE;
         batchBytes -= waveBytes > 0 ? batchBytes / 2 : 0;
@@ -99,9 +97,13 @@ final class RetryReader {
         return last;
     }
 
-    private long firstUncached(long from, boolean skipsCached) {
+    private long firstUncached(long from, boolean skipsCached, Shortage shortage) {
         long offset = from;
         for (Run run = table.from(table.ready, offset); run != null; run = table.from(table.ready, offset)) {
+            if (shortage.excludes(run)) { // Q10: a full cache would drop its batch, which would be read again at once.
+                offset = run.last + 1;
+                continue;
+            }
             offset = Math.max(offset, run.first);
             QueueBatch batch = cache.from(offset);
             if (batch == null || batch.baseOffset() > offset) {

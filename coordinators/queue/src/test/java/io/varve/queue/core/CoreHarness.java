@@ -42,6 +42,7 @@ final class CoreHarness implements QueuePort {
     long damagedOffset = -1;
     long writtenPageBytes;
     int reads;
+    int readsMax = Integer.MAX_VALUE;
     int mostReadsInFlight;
     private int readsInFlight;
     boolean refusesWrites;
@@ -115,6 +116,7 @@ final class CoreHarness implements QueuePort {
     final class TestWorker implements Worker {
         final List<Grant> grants = new ArrayList<>();
         boolean finishesBatch;
+        boolean isAlone = true;
         private int wanted;
         private int reported;
 
@@ -159,7 +161,7 @@ final class CoreHarness implements QueuePort {
 
         @Override
         public Demand demand() {
-            return new Demand(wanted, Long.MAX_VALUE, finishesBatch, true, 0);
+            return new Demand(wanted, Long.MAX_VALUE, finishesBatch, isAlone, 0);
         }
 
         @Override
@@ -353,7 +355,7 @@ final class CoreHarness implements QueuePort {
 
     @Override
     public void read(long offset, int maxBytes) {
-        reads++;
+        assertThat(++reads).as("the number of reads").isLessThanOrEqualTo(readsMax);
         mostReadsInFlight = Math.max(mostReadsInFlight, ++readsInFlight);
         events.add(() -> readsInFlight--);
         if (offset == damagedOffset) {

@@ -153,6 +153,43 @@ class QueueDeliveryTest extends CoreFixture {
     }
 
     @Test
+    void shouldDeliverNewRecordsInsteadOfRereadingSuspectsThatTheWorkerMayNotTake() {
+        var worker = startWithMoreSuspectsThanTheCacheHolds();
+        assertThat(worker.takeFor(1_000)).containsExactly(0L);
+
+        queue.append(1);
+        assertThat(worker.takeFor(1_000)).containsExactly(80_000L);
+
+        worker.ack(0, 0, Ack.Action.ACCEPT);
+        assertThat(worker.take(2)).containsExactly(1L);
+    }
+
+    @Test
+    void shouldNotRereadSuspectsForAFetchThatAlreadyHasRecords() {
+        var worker = startWithMoreSuspectsThanTheCacheHolds();
+        worker.isAlone = false;
+
+        assertThat(worker.takeFor(1_000)).isEmpty();
+
+        worker.isAlone = true;
+        assertThat(worker.take(1)).containsExactly(0L);
+    }
+
+    private CoreHarness.TestWorker startWithMoreSuspectsThanTheCacheHolds() {
+        maxLocks = 100_000;
+        var worker = start();
+        for (int batch = 0; batch < 8; batch++) {
+            queue.append(10_000);
+        }
+        for (int failure = 0; failure < 2; failure++) {
+            assertThat(worker.take(80_000)).hasSize(80_000);
+            queue.advance(CoreHarness.LOCK_MILLIS);
+        }
+        queue.readsMax = queue.reads + 8;
+        return worker;
+    }
+
+    @Test
     void shouldNotLetOneSlowRecordStopTheWindow() {
         maxLocks = 3;
         var worker = start();
