@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mqttcoordinator;
 
+import com.google.common.collect.Interner;
+import com.google.common.collect.Interners;
 import io.varve.coordinator.Coordinator;
 import io.varve.coordinator.CoordinatorTopic;
 import io.varve.coordinator.core.Done;
@@ -13,6 +15,7 @@ import io.varve.mqttcoordinator.device.DeviceGateway;
 import io.varve.mqttcoordinator.dispatch.DataLogs;
 import io.varve.mqttcoordinator.dispatch.Dispatcher;
 import io.varve.mqttcoordinator.link.Cores;
+import io.varve.mqttcoordinator.link.LargeMessages;
 import io.varve.mqttcoordinator.link.MqttLimits;
 import io.varve.mqttcoordinator.link.MqttMemory;
 import io.varve.mqttcoordinator.link.MqttNetwork;
@@ -32,6 +35,7 @@ import io.varve.proto.internal.v1.LinkResponse;
 import io.varve.proto.internal.v1.MqttFrame;
 import io.varve.proto.internal.v1.RelayBatch;
 import io.varve.proto.internal.v1.ShardBatch;
+import io.varve.proto.v1.MqttMessage;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -57,6 +61,10 @@ public final class MqttNode implements AutoCloseable {
     private final Relay relay;
     private final Dispatcher dispatcher;
     private final PayloadCache payloads;
+
+    /** M11: a node holds a large message once, however many shards send it. The buffers count messages by their identity. */
+    private final Interner<MqttMessage> largeMessages = Interners.newWeakInterner();
+
     private boolean ticking;
 
     /**
@@ -87,11 +95,19 @@ public final class MqttNode implements AutoCloseable {
                 this::endTurn,
                 isolation -> {},
                 onFailure);
-        Peers peers = new Peers(nodeId, incarnation, (to, frame) -> {
-            if (to == nodeId) {
-                receive(frame);
-            } else {
-                ports.network().send(to, frame);
+        Peers peers = new Peers(nodeId, incarnation, new MqttNetwork() {
+            @Override
+            public void send(int to, MqttFrame frame) {
+                if (to == nodeId) {
+                    receive(frame);
+                } else {
+                    ports.network().send(to, frame);
+                }
+            }
+
+            @Override
+            public boolean isCongested(int to) {
+                return ports.network().isCongested(to);
             }
         });
         cores = new Cores(runtime.loop(), peers, limits, memory, ports.observer());
@@ -125,7 +141,8 @@ public final class MqttNode implements AutoCloseable {
     /** Handles a frame from another node. */
     public void receive(MqttFrame frame) {
         PeerProcess origin = new PeerProcess(frame.getNodeId(), frame.getIncarnation());
-        runtime.execute(() -> frame.getMessagesList().forEach(message -> receive(origin, message)));
+        MqttFrame shared = LargeMessages.replace(frame, largeMessages::intern);
+        runtime.execute(() -> shared.getMessagesList().forEach(message -> receive(origin, message)));
     }
 
     /** Sends one request to a shard, wherever it is led. The future completes on the loop; a failure is a response whose status is not OK. */

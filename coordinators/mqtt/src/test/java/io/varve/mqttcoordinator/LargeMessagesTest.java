@@ -6,9 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.mqttcoordinator.device.ReasonCodes;
 import io.varve.mqttcoordinator.link.MqttLimits;
+import io.varve.proto.internal.v1.LinkMessage;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The cluster takes packets that are larger than its smallest caches. */
 class LargeMessagesTest {
@@ -40,6 +44,55 @@ class LargeMessagesTest {
         cluster.run(3000);
 
         assertThat(payloadSizes()).containsExactly(1, 6_000_000, 2);
+    }
+
+    @Test
+    void shouldHoldALargeMessageOnceForTheSubscribersOfAllShards() {
+        cluster.serializesFrames = true;
+        List<TestDevice> screens = IntStream.range(0, 20)
+                .mapToObj(
+                        i -> new TestDevice(cluster, "screen-" + i).connectTo(1).subscribe("camera", 1))
+                .toList();
+        publisher.publish(message("camera", "x".repeat(2_000_000), 1));
+        cluster.run(2000);
+
+        assertThat(screens.stream()
+                        .map(screen ->
+                                System.identityHashCode(screen.received.get(0).message()))
+                        .distinct())
+                .hasSize(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void shouldHoldMessagesBackFromACongestedLinkAndThenDeliverThemInOrder(int qos) {
+        publisher.publish(message("camera", "x".repeat(100_000), qos).setRetain(true));
+        cluster.run(2000);
+        List<LinkMessage> sent = new ArrayList<>();
+        cluster.loses = part -> {
+            sent.add(part);
+            return false;
+        };
+
+        cluster.isCongested = true;
+        List<TestDevice> screens = IntStream.range(0, 12)
+                .mapToObj(i -> new TestDevice(cluster, "screen-" + i)
+                        .connectTo(i % TestCluster.NODES)
+                        .subscribe("camera", qos))
+                .toList();
+        IntStream.of(200_000, 300_000).forEach(size -> publisher.publish(message("camera", "x".repeat(size), qos)));
+        cluster.run(2000);
+        assertThat(sent)
+                .isNotEmpty()
+                .allMatch(part ->
+                        part.getShard().getMessagesCount() + part.getResponse().getMessagesCount() == 0);
+
+        cluster.isCongested = false;
+        cluster.run(2000);
+        assertThat(screens)
+                .allSatisfy(screen -> assertThat(screen.received.stream()
+                                .map(one -> one.message().getPayload().size()))
+                        .containsExactly(100_000, 200_000, 300_000));
     }
 
     @Test

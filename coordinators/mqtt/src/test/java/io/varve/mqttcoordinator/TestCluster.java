@@ -3,6 +3,7 @@ package io.varve.mqttcoordinator;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.varve.coordinator.ManualLoop;
 import io.varve.memory.StateMemory;
@@ -18,6 +19,7 @@ import io.varve.mqttcoordinator.route.DataPartition;
 import io.varve.mqttcoordinator.route.Route;
 import io.varve.mqttcoordinator.route.Routes;
 import io.varve.proto.internal.v1.LinkMessage;
+import io.varve.proto.internal.v1.MqttFrame;
 import io.varve.proto.v1.MqttMessage;
 import io.varve.record.BatchHeader;
 import io.varve.record.Murmur2;
@@ -62,12 +64,16 @@ final class TestCluster {
     final MqttNode[] nodes = new MqttNode[NODES];
     final StateMemory[] pools = new StateMemory[NODES];
 
-    /** The probability with which a frame is lost or an append fails. */
+    /** The probability with which a frame is lost, a link is congested or an append fails. */
     double faultRate;
     /** Each of these delivers a lost frame after all. */
     final List<Runnable> lostFrames = new ArrayList<>();
     /** Frames with such a message are lost. */
     Predicate<LinkMessage> loses = message -> false;
+    /** Whether a receiver gets its own copy of a frame, as it does from a real network. */
+    boolean serializesFrames;
+    /** What the network reports for every link. It still carries all frames. */
+    boolean isCongested;
 
     final Map<MqttObserver.Drop, Long> dropped = new EnumMap<>(MqttObserver.Drop.class);
     /** The topic name and the limit of each message that was refused or not retained. */
@@ -128,11 +134,22 @@ final class TestCluster {
     private void start(int node) {
         loops[node] = new ManualLoop();
         loops[node].advance(nowMillis);
-        MqttNetwork network = (to, frame) -> {
-            if (!fault() && frame.getMessagesList().stream().noneMatch(loses)) {
-                later(() -> nodes[to].receive(frame));
-            } else {
-                lostFrames.add(() -> nodes[to].receive(frame));
+        MqttNetwork network = new MqttNetwork() {
+            @Override
+            public boolean isCongested(int to) {
+                return isCongested || fault();
+            }
+
+            @Override
+            public void send(int to, MqttFrame frame) {
+                if (!fault() && frame.getMessagesList().stream().noneMatch(loses)) {
+                    later(() -> nodes[to].receive(
+                            serializesFrames
+                                    ? assertDoesNotThrow(() -> MqttFrame.parseFrom(frame.toByteArray()))
+                                    : frame));
+                } else {
+                    lostFrames.add(() -> nodes[to].receive(frame));
+                }
             }
         };
         pools[node] = new StateMemory(POOL_BYTES);

@@ -6,14 +6,17 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.varve.mqttcoordinator.link.LargeMessages;
 import io.varve.mqttcoordinator.link.MqttNetwork;
 import io.varve.proto.internal.v1.MqttFrame;
 import io.varve.proto.internal.v1.MqttLinkServiceGrpc;
 import io.varve.proto.internal.v1.SendMqttFramesRequest;
 import io.varve.proto.internal.v1.SendMqttFramesResponse;
+import io.varve.proto.v1.MqttMessage;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,10 +30,14 @@ import org.slf4j.LoggerFactory;
 public final class GrpcMqttNetwork implements MqttNetwork {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcMqttNetwork.class);
 
+    /** Heartbeats and answers wait behind the queue, so it must drain well within their timeouts. */
+    private static final int CONGESTED_BYTES = 4 << 20;
+
     private final IntFunction<? extends Optional<? extends Channel>> channels;
     private final LongSupplier queuedBytesMax;
     private final Map<Integer, Link> links = new ConcurrentHashMap<>();
     private final AtomicLong queuedBytes = new AtomicLong();
+    private final IdentityHashMap<MqttMessage, Integer> queuedCopies = new IdentityHashMap<>(); // guarded by itself
 
     /**
      * @param channels by node id; empty if the node's address is unknown
@@ -59,11 +66,34 @@ public final class GrpcMqttNetwork implements MqttNetwork {
         }
     }
 
+    @Override
+    public boolean isCongested(int nodeId) {
+        Link link = links.get(nodeId);
+        return link != null && link.isCongested;
+    }
+
+    /** @param change 1 for a frame that enters a queue, and -1 for one that leaves it */
+    private void charge(MqttFrame frame, int change) {
+        long bytes = frame.getSerializedSize();
+        for (MqttMessage message : LargeMessages.of(frame)) {
+            synchronized (queuedCopies) {
+                int copies = queuedCopies.merge(message, change, Integer::sum);
+                if (copies == 0) {
+                    queuedCopies.remove(message);
+                } else if (copies != change) {
+                    bytes -= message.getSerializedSize(); // Further copies take no heap.
+                }
+            }
+        }
+        queuedBytes.addAndGet(change * bytes);
+    }
+
     private final class Link extends ClientCall.Listener<SendMqttFramesResponse> {
         private final int nodeId;
         private final ClientCall<SendMqttFramesRequest, SendMqttFramesResponse> call;
         private final Deque<MqttFrame> queue = new ArrayDeque<>(); // guarded by this
         private long bytes; // guarded by this
+        private volatile boolean isCongested; // volatile: read for each delivery, without the lock
         private boolean ended; // guarded by this
 
         Link(int nodeId, Channel channel) {
@@ -82,7 +112,7 @@ public final class GrpcMqttNetwork implements MqttNetwork {
         synchronized void send(MqttFrame frame) {
             if (!ended) {
                 queue.add(frame);
-                count(frame.getSerializedSize());
+                count(frame, 1);
                 onReady();
             }
         }
@@ -91,7 +121,7 @@ public final class GrpcMqttNetwork implements MqttNetwork {
         public synchronized void onReady() {
             while (!queue.isEmpty() && call.isReady()) {
                 MqttFrame frame = queue.remove();
-                count(-frame.getSerializedSize());
+                count(frame, -1);
                 call.sendMessage(
                         SendMqttFramesRequest.newBuilder().setFrame(frame).build());
             }
@@ -115,14 +145,15 @@ public final class GrpcMqttNetwork implements MqttNetwork {
 
         private synchronized void end() {
             ended = true;
+            queue.forEach(frame -> count(frame, -1));
             queue.clear();
-            count(-bytes);
             links.remove(nodeId, this);
         }
 
-        private void count(long change) {
-            bytes += change;
-            queuedBytes.addAndGet(change);
+        private void count(MqttFrame frame, int change) {
+            bytes += (long) change * frame.getSerializedSize();
+            isCongested = bytes >= CONGESTED_BYTES;
+            charge(frame, change);
         }
     }
 }

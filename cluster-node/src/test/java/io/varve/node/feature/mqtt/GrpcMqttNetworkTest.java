@@ -4,6 +4,7 @@ package io.varve.node.feature.mqtt;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.netty.NettyChannelBuilder;
@@ -11,6 +12,8 @@ import io.grpc.netty.NettyServerBuilder;
 import io.varve.proto.internal.v1.LinkMessage;
 import io.varve.proto.internal.v1.LinkResponse;
 import io.varve.proto.internal.v1.MqttFrame;
+import io.varve.proto.internal.v1.ShardBatch;
+import io.varve.proto.v1.MqttMessage;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -62,6 +65,25 @@ class GrpcMqttNetworkTest {
 
         await().atMost(Duration.ofMinutes(1))
                 .untilAsserted(() -> assertThat(received).containsExactlyElementsOf(numbers));
+    }
+
+    @Test
+    void shouldKeepAStreamWhoseQueueHasOneLargeMessageForManyShards() {
+        var message = MqttMessage.newBuilder()
+                .setPayload(ByteString.copyFrom(new byte[2_000_000]))
+                .build();
+        var frame = MqttFrame.newBuilder()
+                .addMessages(LinkMessage.newBuilder()
+                        .setShard(ShardBatch.newBuilder().addMessages(message)))
+                .build();
+
+        for (int round = 0; round < 3; round++) {
+            received.clear();
+            for (int shard = 0; shard < 16; shard++) {
+                network.send(2, frame);
+            }
+            await().atMost(Duration.ofMinutes(1)).until(() -> received.size() == 16);
+        }
     }
 
     @Test

@@ -242,7 +242,7 @@ public final class Dispatcher {
         void finish() {
             reads.remove(this);
             pages.cancel(partition, offset, this);
-            responder.ok(response.setOffset(offset));
+            responder.okUnlessCongested(response.setOffset(offset));
         }
 
         private void failTruncated(DataLogs.Positions positions) {

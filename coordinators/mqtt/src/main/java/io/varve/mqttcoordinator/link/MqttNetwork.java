@@ -6,8 +6,13 @@ import io.varve.proto.internal.v1.MqttFrame;
 /** Carries frames to the cores of other nodes. */
 public interface MqttNetwork {
     /**
-     * Sends a frame of at most 3 MiB, without blocking. It is called on the cores' loop. The network may lose any frame, such as when its bounded
+     * Sends a frame without blocking. It is called on the cores' loop. The network may lose any frame, such as when its bounded
      * queue is full, and the cores recover. It must not duplicate frames, and it keeps their order except across a reconnection.
      */
     void send(int nodeId, MqttFrame frame);
+
+    /** Returns whether so much waits for this node that the cores must hold back the messages which they can send later (M11). */
+    default boolean isCongested(int nodeId) {
+        return false;
+    }
 }

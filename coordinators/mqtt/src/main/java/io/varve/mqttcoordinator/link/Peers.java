@@ -35,6 +35,10 @@ public final class Peers {
         return incarnation;
     }
 
+    public boolean isCongested(int to) {
+        return to != nodeId && network.isCongested(to);
+    }
+
     public void send(int to, LinkMessage.Builder builder) {
         if (to < 0) {
             return;

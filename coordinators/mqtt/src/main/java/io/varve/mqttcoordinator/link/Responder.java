@@ -14,6 +14,15 @@ public record Responder(Peers peers, PeerProcess origin, long id) {
         ok(LinkResponse.newBuilder());
     }
 
+    /** Answers a request that has changed nothing. While the link is congested, its sender must ask again for the messages (M11). */
+    public void okUnlessCongested(LinkResponse.Builder response) {
+        if (response.getMessagesCount() > 0 && peers.isCongested(origin.nodeId())) {
+            retry("the link to the node is congested");
+        } else {
+            ok(response);
+        }
+    }
+
     public void retry(String why) {
         send(LinkResponse.newBuilder().setWhy(why));
     }

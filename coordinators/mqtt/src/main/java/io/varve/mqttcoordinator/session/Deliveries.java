@@ -4,7 +4,9 @@ package io.varve.mqttcoordinator.session;
 import io.varve.proto.v1.MqttMessage;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Sends matches to connected clients, within their windows (M10), and handles their acknowledgements. */
@@ -16,6 +18,9 @@ final class Deliveries {
 
     private final Shard shard;
     private final Set<Session> awake = new LinkedHashSet<>();
+
+    /** The sessions that wait for the link to a node, by its id. */
+    private final Map<Integer, Set<Session>> congested = new TreeMap<>();
 
     Deliveries(Shard shard) {
         this.shard = shard;
@@ -57,8 +62,14 @@ final class Deliveries {
         }
     }
 
+    /** A session that is refused because of its link is woken when that has room. */
     boolean canSend(Attachment to, int qos) {
         if (!to.accepted || to.subscribing) {
+            return false;
+        }
+        int relay = to.channel.origin.nodeId();
+        if (shard.cores.peers().isCongested(relay)) { // M11
+            congested.computeIfAbsent(relay, unused -> new LinkedHashSet<>()).add(to.session);
             return false;
         }
         if (qos == 0) { // It must not overtake a delivery that has its packet id.
@@ -210,6 +221,13 @@ final class Deliveries {
     }
 
     void endTurn() {
+        congested.entrySet().removeIf(link -> {
+            boolean isFree = !shard.cores.peers().isCongested(link.getKey());
+            if (isFree) {
+                awake.addAll(link.getValue());
+            }
+            return isFree;
+        });
         for (Session next = shard.backlogs.nextWaiting(); next != null; next = shard.backlogs.nextWaiting()) {
             pump(next);
         }

@@ -191,7 +191,7 @@ final class RetainedMessages {
 
     void query(ReadRetained request, Responder responder) {
         Offsets ends = Offsets.of(request.getCursor().getEndsList());
-        whenReached(ends, responder, () -> responder.ok(page(request, ends)));
+        whenReached(ends, responder, () -> responder.okUnlessCongested(page(request, ends)));
     }
 
     /** Runs a task when the feeds have reached these offsets, or fails the request if that takes too long. */
