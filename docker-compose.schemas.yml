@@ -11,6 +11,8 @@
 
 x-schemas: &schemas
   VARVE_SCHEMA_REGISTRY_BIND: 0.0.0.0:8081
+  # This keeps web pages from reading the registry. Set it to "any" to connect under a public DNS name.
+  VARVE_SCHEMA_REGISTRY_HOSTS: ${VARVE_SCHEMA_REGISTRY_HOSTS:-local}
 
 services:
   varve-1:

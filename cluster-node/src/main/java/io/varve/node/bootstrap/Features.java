@@ -12,6 +12,7 @@ import io.varve.node.feature.mirror.MirrorFeature;
 import io.varve.node.feature.mqtt.MqttFeature;
 import io.varve.node.feature.mqtt.MqttKeys;
 import io.varve.node.feature.queues.QueuesFeature;
+import io.varve.node.feature.schemas.SchemasConfig;
 import io.varve.node.feature.schemas.SchemasFeature;
 import io.varve.node.feature.state.StateConfig;
 import io.varve.node.feature.state.StateFeature;
@@ -33,7 +34,8 @@ public final class Features {
             GroupsFeature.SETTINGS,
             TransactionsFeature.SETTINGS,
             MqttKeys.SETTINGS,
-            MirrorConfig.SETTINGS);
+            MirrorConfig.SETTINGS,
+            SchemasConfig.SETTINGS);
 
     final NodeContext node;
     final GroupsFeature groups;

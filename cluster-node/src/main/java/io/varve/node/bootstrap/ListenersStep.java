@@ -12,6 +12,7 @@ import io.varve.node.config.HostPort;
 import io.varve.node.config.ListenerConfig;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.feature.NodeStep;
+import io.varve.node.feature.schemas.SchemasConfig;
 import io.varve.schemas.rest.RestListener;
 import io.varve.transport.ConnectionLimit;
 import io.varve.transport.ListenerSocket;
@@ -105,6 +106,7 @@ final class ListenersStep implements NodeStep {
                                 RestListener.start(
                                         listener.policy(),
                                         socket,
+                                        config.feature(SchemasConfig.class).hosts(),
                                         threads.network(),
                                         access.authentication(),
                                         services.schemas(),

@@ -11,11 +11,13 @@ import io.varve.schemas.core.SchemaParser;
 import io.varve.schemas.core.Version;
 import io.varve.schemas.format.FormatException;
 import io.varve.schemas.format.ParsedSchema;
+import io.varve.schemas.format.SchemaLimits;
 import io.varve.schemas.format.SchemaSource;
 import io.varve.schemas.json.JsonSchema;
 import io.varve.schemas.protobuf.ProtobufSchema;
 import java.util.Map;
 import java.util.function.IntSupplier;
+import java.util.function.LongConsumer;
 
 /** Parses the three languages, and keeps the most recently used schemas. <i>Thread-safe.</i> */
 final class ParserCache {
@@ -25,21 +27,28 @@ final class ParserCache {
     private static final int ENTRY_BYTES = 1024;
 
     private record Key(SchemaType type, SchemaSource source) {
-        int heapBytes(ParsedSchema schema) {
-            long chars = source.text().length()
+        long chars() {
+            return source.text().length()
                     + source.dependencies().values().stream()
                             .mapToLong(String::length)
                             .sum();
+        }
+
+        int heapBytes(ParsedSchema schema) {
+            long chars = chars();
             return Ints.saturatedCast(ENTRY_BYTES + Math.max(BYTES_PER_CHAR * chars, schema.heapBytes() + chars));
         }
     }
 
+    private final LongConsumer reserve;
     private final Cache<Key, ParsedSchema> parsed;
     // Without these, each registration would parse every version of its subject. An entry lasts as long as its version.
     private final Map<Version, Integer> fingerprintHashes =
             new MapMaker().weakKeys().makeMap();
 
-    ParserCache(long limitBytes) {
+    /** @param reserve receives the heap of each schema that a request uses, and throws if the node lacks it */
+    ParserCache(long limitBytes, LongConsumer reserve) {
+        this.reserve = reserve;
         parsed = CacheBuilder.newBuilder()
                 .concurrencyLevel(1)
                 .maximumWeight(limitBytes)
@@ -64,6 +73,8 @@ final class ParserCache {
     }
 
     private ParsedSchema get(Key key) {
+        // R11: a cached schema needs the memory too, because comparing and normalizing parse its text again.
+        reserve.accept(Math.min(SchemaLimits.HEAP_BYTES, BYTES_PER_CHAR * key.chars()));
         ParsedSchema schema = parsed.getIfPresent(key);
         if (schema == null) {
             schema = switch (key.type()) {
@@ -74,6 +85,7 @@ final class ParserCache {
             };
             parsed.put(key, schema);
         }
+        reserve.accept(schema.heapBytes());
         return schema;
     }
 }

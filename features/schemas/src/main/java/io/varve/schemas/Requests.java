@@ -15,6 +15,7 @@ import io.varve.schemas.format.FormatException;
 import io.varve.schemas.format.SchemaLimits;
 import io.varve.schemas.log.LogTail;
 import io.varve.schemas.log.LogTail.Copy;
+import io.varve.schemas.log.ParseMemory;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -40,7 +41,10 @@ final class Requests implements AutoCloseable {
     static final Duration WORK_TIMEOUT = Duration.ofSeconds(20);
 
     /** Admission bounds its queue. */
-    final ExecutorService threads = BoundedPool.of("schema", THREADS, Integer.MAX_VALUE);
+    private final ExecutorService pool = BoundedPool.of("schema", THREADS, Integer.MAX_VALUE);
+
+    /** Only its tasks may use a {@link #parser}, whose memory is released when the task ends. */
+    final Executor threads;
 
     private final LogTail tail;
     private final ParserCache schemas;
@@ -48,9 +52,16 @@ final class Requests implements AutoCloseable {
     private final Semaphore room;
 
     /** @param workBytes the heap for the requests in progress, and as much again for parsed schemas */
-    Requests(LogTail tail, long workBytes) {
+    Requests(LogTail tail, long workBytes, ParseMemory parsing) {
         this.tail = tail;
-        this.schemas = new ParserCache(workBytes);
+        this.schemas = new ParserCache(workBytes, parsing::reserve);
+        this.threads = task -> pool.execute(() -> {
+            try {
+                task.run();
+            } finally {
+                parsing.release();
+            }
+        });
         this.limitBytes = Ints.saturatedCast(Math.max(workBytes, 2L * SchemaLimits.REQUEST_BYTES));
         this.room = new Semaphore(limitBytes);
     }
@@ -102,7 +113,7 @@ final class Requests implements AutoCloseable {
                     if (!error.getRetriable()
                             || error.getOutcome() == Outcome.OUTCOME_INDETERMINATE
                             || isLate.getAsBoolean()
-                            || threads.isShutdown()) {
+                            || pool.isShutdown()) {
                         throw new BrokerException(error);
                     }
                     return repeat(
@@ -163,6 +174,6 @@ final class Requests implements AutoCloseable {
 
     @Override
     public void close() {
-        threads.shutdown();
+        pool.shutdown();
     }
 }

@@ -92,7 +92,7 @@ public final class SchemaRegistry implements SchemaOperations, SchemaIds, AutoCl
         this.tail = new LogTail(log, memory, calls, System::nanoTime, BARRIER_SECONDS);
         this.memory = memory;
         this.topics = topics;
-        this.requests = new Requests(tail, memory.limitBytes() / 4);
+        this.requests = new Requests(tail, memory.limitBytes() / 4, memory.parsing());
         this.changes = new Changes(log, tail, memory, requests, topics, audit);
         this.state = new RegistryCopy(tail, topics, audit);
     }

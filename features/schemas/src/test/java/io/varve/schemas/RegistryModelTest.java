@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Three nodes race on one log, in an order that a seed chooses, with lost messages, restarts and compaction. */
 class RegistryModelTest {
-    private static final SchemaParser PARSER = new ParserCache(1 << 20).parser(() -> {});
+    private static final SchemaParser PARSER = new ParserCache(1 << 20, bytes -> {}).parser(() -> {});
     private static final long TOMBSTONE_MILLIS = 3_600_000;
     private static final int ONCE_FAILED = 788;
 

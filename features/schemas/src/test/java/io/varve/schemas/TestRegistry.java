@@ -18,6 +18,7 @@ import io.varve.schemas.core.SchemaJson;
 import io.varve.schemas.format.JsonText;
 import io.varve.schemas.log.BrokerLog;
 import io.varve.schemas.log.RegistryMemory;
+import io.varve.schemas.rest.AllowedHosts;
 import io.varve.schemas.rest.RestListener;
 import io.varve.transport.EventLoops;
 import io.varve.transport.ListenerSocket;
@@ -50,10 +51,11 @@ public final class TestRegistry implements AutoCloseable {
     public final Controller controller =
             new Controller(command -> CompletableFuture.completedFuture(image.apply(command)), image, UUID::randomUUID);
     public final ModelLog log = new ModelLog(() -> BrokerLog.topic(image.get()), Runnable::run);
+    public final StateMemory pool = new StateMemory(4 * LIMIT_BYTES);
     public final SchemaRegistry registry = new SchemaRegistry(
             log,
             new TopicChoice(image, controller, 1, 1 << 20),
-            new RegistryMemory(new StateMemory(4 * LIMIT_BYTES), LIMIT_BYTES),
+            new RegistryMemory(pool, LIMIT_BYTES),
             security.control.audit(),
             ForkJoinPool.commonPool());
     /** The headers of every request. */
@@ -67,6 +69,7 @@ public final class TestRegistry implements AutoCloseable {
             listener = RestListener.start(
                     new ListenerPolicy("schemas", false, false),
                     ListenerSocket.plain(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
+                    AllowedHosts.ANY,
                     loops,
                     security.authentication,
                     registry,

@@ -179,6 +179,15 @@ class ComposeIT {
         assertThat(RestSchemas.register("http://localhost:" + CLUSTER.schemasPort(4), "fourth-value", "string"))
                 .isEqualTo(1);
         assertThat(compose.varve("varve-1", "schema", "list")).contains("fourth-value");
+        assertThat(subjectsForHost("varve-4:8081")).contains("fourth-value");
+        assertThat(subjectsForHost("rebound.example:8081")).startsWith("HTTP/1.1 403");
+    }
+
+    private static String subjectsForHost(String host) throws IOException {
+        try (var socket = new Socket("localhost", CLUSTER.schemasPort(4))) {
+            socket.getOutputStream().write(("GET /subjects HTTP/1.0\r\nHost: " + host + "\r\n\r\n").getBytes(UTF_8));
+            return new String(socket.getInputStream().readAllBytes(), UTF_8);
+        }
     }
 
     @Test

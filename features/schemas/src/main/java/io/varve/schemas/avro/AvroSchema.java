@@ -33,7 +33,6 @@ public final class AvroSchema implements ParsedSchema {
     /** An optional record takes four levels: the record, its fields, one field, and the union. */
     private static final int JSON_DEPTH = 4 * SchemaLimits.DEPTH;
 
-    private static final int HEAP_BYTES = 24 << 20;
     private static final int HEAP_BYTES_PER_NODE = 250;
 
     private final Map<String, String> dependencies;
@@ -46,9 +45,9 @@ public final class AvroSchema implements ParsedSchema {
     private AvroSchema(SchemaSource source) {
         dependencies = source.dependencies();
         var heap = new Walk(
-                "the schema and its references are too complex: they need more than " + (HEAP_BYTES >> 20)
+                "the schema and its references are too complex: they need more than " + (SchemaLimits.HEAP_BYTES >> 20)
                         + " MiB of memory; remove types or shorten namespaces",
-                HEAP_BYTES,
+                SchemaLimits.HEAP_BYTES,
                 0);
         var context = new Names(heap, source.isNew());
         // Other registries accept a default of the wrong type, so a stored schema may have one.

@@ -150,6 +150,8 @@ public record Queries(RegistryState state, SchemaParser parser, Predicate<String
                 }
             } catch (FormatException e) {
                 flaws.add(version.label() + " is served, but " + Candidate.tolerated(e));
+            } catch (BrokerException e) {
+                flaws.add(version.label() + " was not checked for flaws: " + e.getMessage());
             }
         }
         return flaws;

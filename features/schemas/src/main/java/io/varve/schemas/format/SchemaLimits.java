@@ -10,6 +10,8 @@ public final class SchemaLimits {
     public static final int REFERENCES = 200;
     /** The size of a schema's transitive references together. */
     public static final int REFERENCES_BYTES = 4 << 20;
+    /** The heap of a parsed schema with its references. The limits on Protobuf's tokens and on JSON Schema's values stay below it. */
+    public static final int HEAP_BYTES = 24 << 20;
 
     public static final int REQUEST_BYTES = 2 << 20;
     public static final int COMPARISON_STEPS = 1_000_000;

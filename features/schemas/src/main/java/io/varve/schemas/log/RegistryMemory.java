@@ -11,12 +11,18 @@ public final class RegistryMemory {
     private final StateMemory pool;
     private final StateMemory.Account account;
     private final long limitBytes;
+    private final ParseMemory parsing;
 
     /** @param limitBytes the size at which registration stops */
     public RegistryMemory(StateMemory pool, long limitBytes) {
         this.pool = pool;
         this.account = pool.open(StateShare.PARTITIONS, "the schema registry");
         this.limitBytes = limitBytes;
+        this.parsing = new ParseMemory(pool);
+    }
+
+    public ParseMemory parsing() {
+        return parsing;
     }
 
     public long limitBytes() {

@@ -24,14 +24,10 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** A listener with the protocol {@code schema-registry}. It authenticates each request, and passes it to {@link RestApi}. <i>Thread-safe.</i> */
 public final class RestListener implements ClientListener {
-    private static final Pattern LOOPBACK_HOST =
-            Pattern.compile("(?i)(([\\w.-]+[.])?localhost|127([.]\\d{1,3}){3}|0[.]0[.]0[.]0|\\[::1])(:\\d+)?");
-
     private final HttpServer server;
 
     private RestListener(HttpServer server) {
@@ -41,12 +37,14 @@ public final class RestListener implements ClientListener {
     /**
      * Listens from now on, on one of the node's event loops.
      *
+     * @param hosts applies unless the listener has TLS, authentication or a loopback address
      * @param calls parses the bodies of requests
      * @throws IOException if the address cannot be bound
      */
     public static RestListener start(
             ListenerPolicy policy,
             ListenerSocket socket,
+            AllowedHosts hosts,
             EventLoops loops,
             Authentication authentication,
             SchemaOperations registry,
@@ -54,22 +52,22 @@ public final class RestListener implements ClientListener {
             CallObserver observer)
             throws IOException {
         boolean isLoopback = ((InetSocketAddress) socket.address()).getAddress().isLoopbackAddress();
+        boolean isProtected = policy.tls() || policy.requiresLogin();
         return new RestListener(HttpServer.start(
                 socket,
                 loops,
                 new Handler(
                         policy,
-                        isLoopback && !policy.tls() && !policy.requiresLogin(),
+                        isProtected ? AllowedHosts.ANY : isLoopback ? AllowedHosts.LOOPBACK : hosts,
                         authentication,
                         new RestApi(registry),
                         calls,
                         observer)));
     }
 
-    /** @param checksHost whether only the loopback address protects the listener */
     private record Handler(
             ListenerPolicy policy,
-            boolean checksHost,
+            AllowedHosts hosts,
             Authentication authentication,
             RestApi api,
             Executor calls,
@@ -82,15 +80,14 @@ public final class RestListener implements ClientListener {
 
         @Override
         public CompletableFuture<HttpReply> handle(HttpCall call, byte @Nullable [] body) {
-            // A web page can make a browser send requests here, also under a name of its own that resolves to loopback.
+            if (call.header("Origin") != null) {
+                return refuse(40301, "the request has an Origin header; the schema registry does not serve web pages");
+            }
             String host = call.header("Host");
-            if (call.header("Origin") != null
-                    || (checksHost
-                            && host != null
-                            && !LOOPBACK_HOST.matcher(host).matches())) {
+            if (host != null && !hosts.allows(host)) {
                 return refuse(
                         40301,
-                        "the request has an Origin header, or a Host header that is not this machine's; the schema registry does not serve web pages");
+                        "the Host header of the request could be that of a web page; connect to localhost, or see the setting schema.registry.hosts");
             }
             if (body == null) {
                 return refuse(

@@ -5,11 +5,13 @@ import static io.varve.proto.v1.Resource.RESOURCE_SUBJECT;
 import static io.varve.schemas.TestRegistry.avro;
 import static io.varve.schemas.TestRegistry.body;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestSecurity;
 import io.varve.broker.security.Caller;
+import io.varve.memory.StateShare;
 import io.varve.metadata.progress.ProgressView;
 import io.varve.metadata.progress.ProgressView.Contact;
 import io.varve.proto.v1.GetSchemaRequest;
@@ -26,6 +28,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -101,6 +104,41 @@ class RestListenerTest {
                     .asString(StandardCharsets.UTF_8)
                     .startsWith("HTTP/1.1 " + status);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "LocalHost:8081, true",
+        "varve-1:8081, true",
+        "varve-1.my-shop_default, true",
+        "host.docker.internal:8081, true",
+        "192.0.2.7:8081, true",
+        "[2001:db8::1]:8081, true",
+        "rebound.example:8081, false",
+        "rebound.example., false",
+        "localhost.rebound.example, false",
+        "127.0.0.1.rebound.example, false",
+        "a.b_c.example, false"
+    })
+    void shouldTakeOnlyNamesOutsideThePublicDnsForLocal(String host, boolean isLocal) {
+        assertThat(AllowedHosts.LOCAL.allows(host)).isEqualTo(isLocal);
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldParseALargeSchemaOnlyWhileTheStateMemoryHasRoom() {
+        String large = "{'type':'int','note':'" + "x".repeat(200_000) + "'}";
+        assertThat(node.register("large", large)).contains("'id':1");
+
+        try (var groups = node.pool.open(StateShare.GROUPS, "groups")) {
+            groups.set(node.pool.limitBytes() / 2);
+            assertThat(node.call("POST /subjects/large", TestRegistry.body(large)))
+                    .startsWith("503 parsing the schema needs 2097152 bytes");
+            assertThat(node.register("small", "'int'")).contains("'id':2");
+        }
+
+        assertThat(node.call("POST /subjects/large", TestRegistry.body(large))).contains("'id':1");
+        await().until(() -> node.pool.usedBytes() < TestRegistry.LIMIT_BYTES);
     }
 
     @Test
