@@ -130,7 +130,8 @@ final class LogLoad {
                 .config(TIERING, true)
                 .config("local.retention.bytes", 1)
                 .config("segment.bytes", 64 << 10));
-        Ledger ledger = workloads.ledger("tiered", Guarantee.IN_ORDER, 1024);
+        // At the default rate, records of this size fill a node's cache of remote records within a quarter of an hour.
+        Ledger ledger = workloads.ledger("tiered", Guarantee.IN_ORDER, 3 << 10);
         var producer = clients.producer().build();
         workloads.every(TICK, "tiered", (round, random) -> {
             for (long left = Workloads.due(rate / 10.0, TICK, round); left > 0; left--) {

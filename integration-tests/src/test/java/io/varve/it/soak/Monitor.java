@@ -74,6 +74,9 @@ final class Monitor {
                     value(metrics, "jvm_buffer_memory_used_bytes{id=\"direct\"") / MIB);
             charts.add(
                     "estimated state in MiB", name(id), second, value(metrics, "varve_state_memory_used_bytes") / MIB);
+            charts.add("buffer pool in MiB", name(id), second, value(metrics, "varve_buffers_pooled_bytes") / MIB);
+            charts.add("batches in memory in MiB", name(id), second, value(metrics, "varve_chunks_open_bytes") / MIB);
+            charts.add("remote cache in MiB", name(id), second, value(metrics, "varve_remote_cache_bytes") / MIB);
             // The log does not show every failure: the node limits the rate of these lines.
             if (value(metrics, "varve_direct_memory_failed_allocations") > 0) {
                 workloads.violation(name(id) + " has counted a failed allocation of direct memory");

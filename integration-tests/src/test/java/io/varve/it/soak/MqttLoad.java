@@ -108,10 +108,12 @@ final class MqttLoad {
         return client;
     }
 
-    /** Checks and replaces a retained message, and leaves the session to expire. A {@link Device} cannot reconnect. */
+    /** Checks and replaces a retained message, and leaves the session to expire. */
     private void useSessionOnce(long round) throws InterruptedException {
         String topic = "retained/" + round % RETAINED_TOPICS;
-        try (Device device = Device.connect(Device.at(ports.get(0), "once-" + round))) {
+        // A node that loses contact closes its connections. Without a reconnect, a call would block for minutes.
+        try (Device device =
+                Device.connect(Device.at(ports.get(0), "once-" + round).automaticReconnectWithDefaultConfig())) {
             device.subscribe(topic);
             Long expected = retained.get(topic);
             if (expected != null) {

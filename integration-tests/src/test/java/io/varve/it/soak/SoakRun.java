@@ -3,6 +3,8 @@ package io.varve.it.soak;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
+import io.grpc.Channel;
+import io.grpc.netty.NettyChannelBuilder;
 import io.varve.client.PartitionQuery;
 import io.varve.client.VarveClient;
 import io.varve.it.cluster.ClusterView;
@@ -78,6 +80,7 @@ public final class SoakRun {
         ClusterProcesses nodes = ClusterProcesses.format(options.directory(), 3, (id, plain) -> {
             NodeFiles files = plain.withKafka(kafkaPort + id - 1)
                     .withMqtt()
+                    .withSchemaRegistry()
                     .with("mirror.allow.bootstrap", true)
                     .with("remote.url", options.store().toUri());
             for (var setting : options.settings().entrySet()) {
@@ -127,6 +130,14 @@ public final class SoakRun {
                                 .toList())
                 .start(options.rate());
         new QueueLoad(clients).start(options.rate());
+        List<NodeFiles> files = nodes.ids().stream().map(nodes::files).toList();
+        List<Channel> channels = files.stream().map(SoakRun::channel).toList();
+        new StubLoad(clients, channels).start();
+        new SchemaLoad(
+                        clients,
+                        channels,
+                        files.stream().map(NodeFiles::schemaRegistryUrl).toList())
+                .start();
         mirror.start(clients);
         LogLoad logs = new LogLoad(clients, options.rate());
         logs.start();
@@ -145,6 +156,12 @@ public final class SoakRun {
         watchUntil(() -> !workloads.isWriting() && workloads.audit() == 0);
         logs.checkCompacted();
         check();
+    }
+
+    private static Channel channel(NodeFiles node) {
+        return NettyChannelBuilder.forAddress("127.0.0.1", node.publicPort())
+                .usePlaintext()
+                .build();
     }
 
     private void restart(int id, boolean kills) throws Exception {
