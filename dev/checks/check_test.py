@@ -119,6 +119,12 @@ class CheckTest(unittest.TestCase):
         self.assertEqual(self.check("release"), (0, "--from 5000000 --seeds 250 --from 5000250 --seeds 250"))
         self.assertEqual(self.check("release"), (0, ""))
 
+    def test_a_release_also_settles_the_smoke_size_of_a_job_with_one_size(self) -> None:
+        self.job("a")
+        self.job("b", full="true")
+        self.assertEqual(self.check("release"), (0, "a"))
+        self.assertEqual(self.check("changed"), (0, "b"))
+
     def test_the_report_fails_unless_every_expected_test_passed(self) -> None:
         for outcome, expected, status in (
             ("", "ATest", 0),
