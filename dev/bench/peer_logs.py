@@ -16,6 +16,7 @@ MIN_RUN_SECONDS, MAX_RUN_SECONDS = 2, 4
 # The part of the mixed load that --quick keeps, by the number of clients. Together they take about two minutes.
 QUICK_WARM_UP_SHARES = {1: 0.85, 2: 0.85, 3: 0.5, 4: 0.4, 5: 0.3}
 PROFILE_SECONDS = 2
+UNLIMITED_BYTES = 1 << 40
 SHUTDOWN_SECONDS = 10
 # The time allowed for attaching perf and reading its trace, in one run of all systems.
 COUNTS_SECONDS = 60
@@ -72,7 +73,7 @@ class Schedule:
                     continue
                 longest = MIN_RUN_SECONDS if self.asked.quick else MAX_RUN_SECONDS
                 seconds = self.scaled(min(longest, max(MIN_RUN_SECONDS, self.affordable_seconds(steady[index:]))))
-                seconds *= ROWS[name].stretch
+                seconds = self.asked.seconds or seconds * ROWS[name].stretch
                 per_run = 4 * seconds + COUNTS_SECONDS * self.asked.counts
                 with self.results.guarded(name, round(120 + 3 * ROWS[name].overhead + self.asked.runs * per_run)):
                     self.steady_row(name, seconds)
@@ -165,7 +166,8 @@ class Schedule:
                 else:
                     length = seconds if number > 0 else self.scaled(row.warm_up)
                 load = row.with_counts(self.asked.rate) if number == counts.RUN else row
-                self.save(name, client, number, runner.run(client, load, topic, length, profile=number is None))
+                max_bytes = UNLIMITED_BYTES if self.asked.seconds else None
+                self.save(name, client, number, runner.run(client, load, topic, length, number is None, max_bytes))
                 if row.workload == "produce" and not kept:
                     if topic is last_topics[client]:
                         last_topics.pop(client).read_back()

@@ -11,6 +11,8 @@ KAFKA = "4.3.1"
 KAFKA_PORT = 9092 - 7171  # from a local node's first port to its listener for Kafka's protocol
 LIB = f"{HOME}/integration-tests/target/peer/{KAFKA}"
 JAVA_QUIET = "-Dorg.slf4j.simpleLogger.defaultLogLevel=off"  # Logging must not take time from a load generator.
+KAFKA_JAVA = ["java", "-server", "-Xms1g", "-Xmx1g", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35",
+              "-XX:+ExplicitGCInvokesConcurrent", f"-Dlog4j2.configurationFile={LIB}/log4j2.properties", "-cp", f"{LIB}/*"]  # fmt: skip
 TICK = os.sysconf("SC_CLK_TCK")
 
 
@@ -140,8 +142,6 @@ def fetch_kafka():
 
 
 def kafka_cluster(directory, port, compaction_check_millis):
-    java = ["java", "-server", "-Xms1g", "-Xmx1g", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35",
-            "-XX:+ExplicitGCInvokesConcurrent", f"-Dlog4j2.configurationFile={LIB}/log4j2.properties", "-cp", f"{LIB}/*"]  # fmt: skip
     voters = ",".join(f"{i}@127.0.0.1:{port + 10 + i}" for i in (1, 2, 3))
     commands = []
     for i in (1, 2, 3):
@@ -163,8 +163,8 @@ log.segment.delete.delay.ms=100
 log.initial.task.delay.ms=1000
 log.cleaner.backoff.ms={compaction_check_millis}
 """)
-        run([*java, "-XX:TieredStopAtLevel=1", "kafka.tools.StorageTool", "format", "-t", "AAAAAAAAAAAAAAAAAAAAAQ", "-c", f"{home}/server.properties"])
-        commands.append(([*java, "kafka.Kafka", f"{home}/server.properties"], home, f"{home}/log"))
+        run([*KAFKA_JAVA, "-XX:TieredStopAtLevel=1", "kafka.tools.StorageTool", "format", "-t", "AAAAAAAAAAAAAAAAAAAAAQ", "-c", f"{home}/server.properties"])
+        commands.append(([*KAFKA_JAVA, "kafka.Kafka", f"{home}/server.properties"], home, f"{home}/log"))
     return Cluster(commands), ",".join(f"127.0.0.1:{port + i}" for i in (1, 2, 3))
 
 

@@ -124,6 +124,9 @@ class Machines(VarveCluster):
                 disk.mkdir(parents=True)
                 run("mkfs.ext4", "-q", "-E", "lazy_journal_init", f"{disk}.image", "32G")
                 run("mount", "-o", "loop,noinit_itable", f"{disk}.image", disk)
+        self.launch(launcher)
+
+    def launch(self, launcher: str) -> None:
         self.format("kafka", *(["mqtt"] if self.certificates else []), launcher=launcher)
         for node, (arguments, _, _) in enumerate(self.commands, 1):
             arguments[:0] = self.on(node)

@@ -15,7 +15,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -97,7 +96,7 @@ public final class StallAudit extends Audit {
         require("the nodes did not start", this::areNodesUp);
         int rate = args.size() > 2 ? 10 : 60; // Five nodes with TLS must fit on two cores.
         startOnTopic("varve", rate, workloads::varve);
-        startOnTopic("kafka", rate, timeline -> workloads.kafka(timeline, kafka));
+        startOnTopic("kafka", rate, timeline -> Workloads.kafka(timeline, workloads.partitions(), kafka));
         var changes = new Timeline("metadata", System::currentTimeMillis);
         schedule(changes, 1, workloads.metadata(changes, "varve"));
         if (args.size() > 2) {
@@ -125,20 +124,9 @@ public final class StallAudit extends Audit {
         schedule(timeline, perSecond, workload.apply(timeline));
     }
 
-    /** Records become due at a fixed rate even while the sender blocks, so the figures include that wait. */
     private void schedule(Timeline timeline, int perSecond, Workloads.Sender sender) {
         timelines.add(timeline);
-        Executor sending = Executors.newSingleThreadExecutor();
-        Runnable next = () -> {
-            int number = timeline.next();
-            sending.execute(() -> {
-                try {
-                    sender.send(number);
-                } catch (Exception e) {
-                    timeline.completed(number, e);
-                }
-            });
-        };
+        Runnable next = sender.ticker(timeline);
         starts.add(() -> pace.scheduleAtFixedRate(next, 0, 1_000_000 / perSecond, TimeUnit.MICROSECONDS));
     }
 

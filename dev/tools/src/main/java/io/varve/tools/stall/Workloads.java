@@ -16,6 +16,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.KafkaException;
@@ -36,6 +38,21 @@ record Workloads(VarveClient client, int partitions) {
 
     interface Sender {
         void send(int number) throws Exception;
+
+        /** Returns a task that makes the next record due even while this sender blocks, so the figures include that wait. */
+        default Runnable ticker(Timeline timeline) {
+            Executor sending = Executors.newSingleThreadExecutor();
+            return () -> {
+                int number = timeline.next();
+                sending.execute(() -> {
+                    try {
+                        send(number);
+                    } catch (Exception e) {
+                        timeline.completed(number, e);
+                    }
+                });
+            };
+        }
     }
 
     static String value(Timeline timeline, int number) {
@@ -51,7 +68,7 @@ record Workloads(VarveClient client, int partitions) {
         return produce(timeline);
     }
 
-    Sender kafka(Timeline timeline, Map<String, String> connection) {
+    static Sender kafka(Timeline timeline, int partitions, Map<String, String> connection) {
         Map<String, Object> settings = new HashMap<>(connection);
         var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
         settings.putAll(Map.of("group.id", timeline.name, "auto.offset.reset", "earliest"));
