@@ -23,6 +23,7 @@ import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
@@ -81,9 +82,9 @@ final class KafkaCommands {
             case "create" ->
                 create(admin, name, Integer.parseInt(args[3]), Integer.parseInt(args[4]), Options.parse(args, 5));
             case "prepare" -> prepare(admin, names);
-            case "delete" -> admin.deleteTopics(names).all().get();
+            case "delete" -> delete(admin, names);
             case "recreate" -> {
-                admin.deleteTopics(names).all().get();
+                delete(admin, names);
                 prepare(admin, names);
             }
             case "whole" -> whole(admin, name);
@@ -97,6 +98,19 @@ final class KafkaCommands {
                         .get()
                         .forEach((partition, committed) -> System.out.println(committed.offset()));
             default -> throw new IllegalArgumentException("there is no command " + args[0]);
+        }
+    }
+
+    private static void delete(Admin admin, List<String> topics) throws Exception {
+        for (var deletion : admin.deleteTopics(topics).topicNameValues().values()) {
+            try {
+                deletion.get();
+            } catch (ExecutionException e) {
+                // Kafka repeats a deletion if its controller changes, and then no longer finds the topic.
+                if (!(e.getCause() instanceof UnknownTopicOrPartitionException)) {
+                    throw e;
+                }
+            }
         }
     }
 
