@@ -48,6 +48,7 @@ public final class StateMemory {
     private final Set<Account> accounts = new LinkedHashSet<>(); // guarded by itself
     private volatile LongConsumer reclaimer = bytes -> {}; // volatile: set at start-up, called by any thread
     private final AtomicLong reservedBytes = new AtomicLong();
+    private volatile long transientProducerBytes; // volatile: written by one thread at a time, read by any
     private volatile LoadLimit loadLimit = new LoadLimit(Long.MAX_VALUE, bytes -> {}); // volatile: as above
 
     private record LoadLimit(long ceilingBytes, LongConsumer onExceeded) {}
@@ -84,6 +85,11 @@ public final class StateMemory {
     /** Notes that this much more of what is charged is only reserved, and takes no heap yet. */
     public void addReserved(long bytes) {
         reservedBytes.addAndGet(bytes);
+    }
+
+    /** Notes that this much of the producers' charge is about to be released, so that it causes no refusal in another share. */
+    public void setTransientProducerBytes(long bytes) {
+        transientProducerBytes = bytes;
     }
 
     /** What is charged, less what is only reserved and the producers that can be evicted. */
@@ -138,7 +144,8 @@ public final class StateMemory {
         long rest = limitBytes;
         for (StateShare other : SHARES) {
             if (other != share) {
-                rest -= Math.max(guaranteedBytes, usedBytes(other));
+                long transientBytes = other == StateShare.PRODUCERS ? transientProducerBytes : 0;
+                rest -= Math.max(guaranteedBytes, usedBytes(other) - transientBytes);
             }
         }
         return Math.max(guaranteedBytes, rest);

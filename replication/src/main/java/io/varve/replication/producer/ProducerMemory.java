@@ -227,6 +227,7 @@ public final class ProducerMemory {
     void copyChanged(long bytes) {
         synchronized (members) {
             copyBytes += bytes;
+            pool.setTransientProducerBytes(Math.min(copyBytes, overdraftBytes));
         }
     }
 

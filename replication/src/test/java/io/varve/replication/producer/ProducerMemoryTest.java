@@ -193,6 +193,30 @@ class ProducerMemoryTest {
     }
 
     @Test
+    void shouldKeepTheRoomOfOtherSharesWhileATemporaryCopyExists() {
+        write(states, 6_000);
+        long freeBytes = pool.freeBytes(StateShare.PARTITIONS);
+        ProducerStates copy = charged("orders", true);
+
+        write(copy, 4_000);
+
+        assertThat(pool.freeBytes(StateShare.PARTITIONS)).isPositive().isEqualTo(freeBytes);
+        copy.release();
+        assertThat(pool.freeBytes(StateShare.PARTITIONS)).isEqualTo(freeBytes);
+    }
+
+    @Test
+    void shouldChargeOtherSharesForTemporaryCopiesBeyondTheOverdraft() {
+        write(states, 6_000);
+
+        for (int copies = 0; copies < 4; copies++) {
+            write(charged("orders", true), 4_000);
+        }
+
+        assertThat(pool.freeBytes(StateShare.PARTITIONS)).isEqualTo(pool.guaranteedBytes());
+    }
+
+    @Test
     void shouldRecoverFromAClockThatWasFarAhead() {
         now += 1_000 * MIN_IDLE;
         fill(states, CHURN);
