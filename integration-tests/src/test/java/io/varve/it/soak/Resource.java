@@ -35,8 +35,10 @@ enum Resource {
     }
 
     /**
-     * Compares the medians of the run's last two quarters, which the dips of restarts do not move.
+     * Compares the medians of the run's last two quarters. A restarted node refills its caches for most of its life, so its median depends on
+     * how many restarts a quarter contains. Its last median is therefore compared with the upper quartile of the third quarter.
      *
+     * @param nodes the node that is never restarted, followed by the others
      * @return a violation for each resource of each node that still grows or was not measured
      */
     static List<String> judge(Charts charts, List<String> nodes, long seconds, Consumer<String> output) {
@@ -49,13 +51,14 @@ enum Resource {
         for (Resource resource : values()) {
             for (String node : nodes) {
                 NavigableMap<Long, Double> samples = charts.series(resource.title, node);
-                double before = median(samples.subMap(seconds / 2, seconds * 3 / 4));
-                double after = median(samples.subMap(seconds * 3 / 4, seconds + 1));
+                int baseline = node.equals(nodes.get(0)) ? 50 : 75;
+                double before = percentile(baseline, samples.subMap(seconds / 2, seconds * 3 / 4));
+                double after = percentile(50, samples.subMap(seconds * 3 / 4, seconds + 1));
                 boolean level = after - before <= Math.max(resource.noise, before * TOLERATED_GROWTH);
                 String verdict =
                         level ? "levelled off" : Double.isNaN(after - before) ? "TOO FEW SAMPLES" : "STILL GROWING";
-                output.accept("%-20s %s: %6.1f in the third quarter, %6.1f in the last: %s"
-                        .formatted(resource.title, node, before, after, verdict));
+                output.accept("%-20s %s: p%d %6.1f in the third quarter, p50 %6.1f in the last: %s"
+                        .formatted(resource.title, node, baseline, before, after, verdict));
                 if (!level) {
                     violations.add(resource.title + " of " + node + ": " + verdict);
                 }
@@ -64,10 +67,10 @@ enum Resource {
         return violations;
     }
 
-    private static double median(Map<Long, Double> samples) {
+    private static double percentile(int percent, Map<Long, Double> samples) {
         return samples.values().stream()
                 .sorted()
-                .skip(samples.size() / 2)
+                .skip((long) samples.size() * percent / 100)
                 .findFirst()
                 .orElse(Double.NaN);
     }

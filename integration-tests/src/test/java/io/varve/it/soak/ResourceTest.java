@@ -35,14 +35,35 @@ class ResourceTest {
         assertThat(output).singleElement().asString().contains("too short", "60 minutes");
     }
 
+    @Test
+    void shouldAcceptARestartedNodeWhoseLivesAreAllAlike() {
+        for (int phase = 0; phase < 9; phase++) {
+            int shift = phase;
+            assertThat(judge(90, minute -> 105, minute -> 30 + 8 * ((minute + shift) % 9)))
+                    .isEmpty();
+        }
+    }
+
+    @Test
+    void shouldFailARestartedNodeThatNeedsMoreInEachLife() {
+        assertThat(judge(90, minute -> 105, minute -> Math.min(90, 30 + 20 * (minute % 9)) + minute / 2.0))
+                .containsExactly("direct memory in MiB of node 2: STILL GROWING");
+    }
+
     private List<String> judge(int minutes, IntToDoubleFunction directMemory) {
+        return judge(minutes, directMemory, minute -> 72);
+    }
+
+    private List<String> judge(int minutes, IntToDoubleFunction directMemory, IntToDoubleFunction ofRestartedNode) {
         Charts charts = new Charts();
         for (int minute = 0; minute <= minutes; minute++) {
             for (Resource resource : Resource.values()) {
-                double value = resource == Resource.DIRECT ? directMemory.applyAsDouble(minute) : 50;
-                charts.add(resource.title(), "node 1", 60L * minute, value);
+                boolean varies = resource == Resource.DIRECT;
+                charts.add(resource.title(), "node 1", 60L * minute, varies ? directMemory.applyAsDouble(minute) : 50);
+                charts.add(
+                        resource.title(), "node 2", 60L * minute, varies ? ofRestartedNode.applyAsDouble(minute) : 50);
             }
         }
-        return Resource.judge(charts, List.of("node 1"), 60L * minutes, output::add);
+        return Resource.judge(charts, List.of("node 1", "node 2"), 60L * minutes, output::add);
     }
 }
