@@ -25,6 +25,9 @@ final class RatisProperties {
     /** The maximum number of entries that are written but not yet flushed. */
     static final int UNFLUSHED_ENTRIES_MAX = 128;
 
+    /** The open segment is never evicted or purged, and takes about nine times its size on the heap (ADR 26). */
+    private static final SizeInBytes SEGMENT_SIZE = SizeInBytes.valueOf("128KB");
+
     private static final int THREADS = 8;
 
     private RatisProperties() {}
@@ -65,8 +68,8 @@ final class RatisProperties {
     }
 
     private static void log(RaftProperties p) {
-        Log.setSegmentSizeMax(p, SizeInBytes.valueOf("8MB"));
-        Log.setPreallocatedSize(p, SizeInBytes.valueOf("1MB"));
+        Log.setSegmentSizeMax(p, SEGMENT_SIZE);
+        Log.setPreallocatedSize(p, SEGMENT_SIZE);
         Log.setSegmentCacheNumMax(p, 2);
         Log.setSegmentCacheSizeMax(p, SizeInBytes.valueOf("16MB"));
         // After half a minute, the default policy contacts an unreachable voter only every five seconds, even once it
