@@ -9,6 +9,7 @@ import io.varve.client.OffsetAndMetadata;
 import io.varve.client.OutOfRange;
 import io.varve.client.ProducerRecord;
 import io.varve.client.Start;
+import io.varve.client.TopicConfigChange;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
 import io.varve.it.process.Pauses;
@@ -53,6 +54,7 @@ final class LogLoad {
         startTiered();
         startTransactions();
         startShortLivedProducers();
+        startConfigChanges();
         workloads.every(Duration.ofSeconds(4), "new-groups", (round, random) -> commitOnce(round));
         Ledger temporary = workloads.ledger("temporary", Guarantee.EXACTLY_ONCE, 100);
         workloads.every(Duration.ofSeconds(30), "new-topics", (round, random) -> useTopicOnce(temporary, round));
@@ -265,6 +267,20 @@ final class LogLoad {
             }
         });
         clients.consume(ledger, 1);
+    }
+
+    /** At the default rate, these changes fill the metadata history and the retained Raft log in about half an hour. */
+    private void startConfigChanges() {
+        clients.create(NewTopic.of("reconfigured", 1, 3));
+        var configs = clients.varve().admin().configs();
+        workloads.every(TICK, "config-changes", (round, random) -> {
+            List<CompletableFuture<?>> changes = new ArrayList<>();
+            for (long left = Workloads.due(rate / 40.0, TICK, round); left > 0; left--) {
+                changes.add(configs.alterTopicConfigs(
+                        TopicConfigChange.of("reconfigured").set("retention.ms", random.nextInt(60_000, 600_000))));
+            }
+            changes.forEach(CompletableFuture::join);
+        });
     }
 
     private void commitOnce(long round) {
