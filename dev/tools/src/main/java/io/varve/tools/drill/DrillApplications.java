@@ -79,11 +79,15 @@ final class DrillApplications {
         generation = Integer.parseInt(words[5]);
         journal = new PrintStream(
                 new FileOutputStream(directory.resolve("journal").toFile(), true), true, StandardCharsets.UTF_8);
+        // On a busy machine, a cold login beside the starting applications can exceed the default request timeout.
+        VarveClient shop = site.logIn("shop");
+        VarveClient mailer = site.logIn("mailer");
+        VarveClient counter = site.logIn("counter");
         archive = subscriber("archive");
         startDevices();
-        startOrders();
-        startJobs();
-        startCount();
+        startOrders(shop);
+        startJobs(mailer);
+        startCount(counter);
     }
 
     private Object answer(String[] words) throws Exception {
@@ -136,7 +140,7 @@ final class DrillApplications {
     }
 
     /** The count has a repartition topic, which it trims, and a changelog with segments that are small enough to be compacted during the drill. */
-    private void startCount() {
+    private void startCount(VarveClient client) {
         StreamsBuilder builder = new StreamsBuilder();
         builder.<String, String>stream("clicks")
                 .groupBy((id, page) -> page)
@@ -167,14 +171,12 @@ final class DrillApplications {
         streams.start();
         applications.push(() -> streams.close(
                 CloseOptions.groupMembershipOperation(CloseOptions.GroupMembershipOperation.LEAVE_GROUP)));
-        var producer =
-                site.client("counter").producer(Serde.string(), Serde.string()).build();
+        var producer = client.producer(Serde.string(), Serde.string()).build();
         produce("clicks", id -> producer.sendSync(ProducerRecord.of("clicks", "" + id, "page-" + id % 7)));
     }
 
     /** Each generation registers a schema with a field of its own, so a reused schema id would decode older orders wrongly. */
-    private void startOrders() {
-        VarveClient client = site.client("shop");
+    private void startOrders(VarveClient client) {
         Schema schema = SchemaBuilder.record("Order")
                 .fields()
                 .optionalLong("cents" + generation)
@@ -202,8 +204,7 @@ final class DrillApplications {
     }
 
     /** The first job is due in three days, and others in seconds. Some fail in their own generation, and succeed when they are redriven in a later one. */
-    private void startJobs() {
-        VarveClient client = site.client("mailer");
+    private void startJobs(VarveClient client) {
         var producer = client.producer(Serde.string(), Serde.string()).build();
         produce("jobs", id -> {
             String kind = id == IDS_PER_GENERATION

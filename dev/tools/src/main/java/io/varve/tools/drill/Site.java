@@ -26,12 +26,14 @@ import org.eclipse.paho.client.mqttv3.persist.MemoryPersistence;
 
 /** A cluster with TLS, as its applications see it. Each user's password is its name followed by "-password". */
 record Site(String grpc, String kafka, String mqtt, Path ca) {
-    VarveClient client(String user) {
-        return VarveClient.builder()
+    VarveClient logIn(String user) {
+        VarveClient client = VarveClient.builder()
                 .bootstrap(grpc)
                 .tls(Tls.trust(ca))
                 .credentials(Credentials.scram(user, Secret.of(user + "-password")))
                 .build();
+        client.admin().listTopics().join();
+        return client;
     }
 
     Map<String, String> kafkaSettings(String user) {
