@@ -84,6 +84,9 @@ public final class ProducerBuilder<K, V> {
      * Sets the time within which a record succeeds or fails, including retries, like Kafka's
      * {@code delivery.timeout.ms}. The default is 30 seconds. The value must be at least the linger time and at most 24
      * hours. The time for which a send blocks on buffer memory is not included.
+     *
+     * <p>The first records of a topic must wait for its metadata beforehand. If no node answers, they fail with the
+     * first metadata request that ends after this time.
      */
     public ProducerBuilder<K, V> deliveryTimeout(Duration value) {
         deliveryTimeout = value;

@@ -339,9 +339,11 @@ class ProducerTest extends NodeFixture {
                         .bootstrap(node.address())
                         .requestTimeout(Duration.ofMillis(500))
                         .build();
-                Producer<byte[], byte[]> p = c.producer().build()) {
+                Producer<byte[], byte[]> p =
+                        c.producer().deliveryTimeout(Duration.ofMillis(600)).build()) {
             assertThatThrownBy(() -> p.sendSync(ProducerRecord.of("t", new byte[1])))
                     .isInstanceOf(NetworkException.class)
+                    .hasMessageContaining("delivery timeout of 600 ms")
                     .hasMessageContaining(node.address())
                     .hasMessageContaining("500 ms")
                     .hasMessageContaining("refused");

@@ -12,8 +12,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Recognizes TLS failures: an untrusted certificate, or TLS on only one side of a connection. Stateless. */
-final class TlsFailures {
-    static final String REASON = "TLS_FAILED";
+public final class TlsFailures {
+    public static final String REASON = "TLS_FAILED";
 
     private TlsFailures() {}
 

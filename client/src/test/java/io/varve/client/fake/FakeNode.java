@@ -223,6 +223,11 @@ public final class FakeNode implements AutoCloseable {
         List.copyOf(watchers).forEach(FakeWatch::send);
     }
 
+    /** Answers new requests again after {@link #freeze}. */
+    public void thaw() {
+        frozen = false;
+    }
+
     /** Ends the subscriptions to a partition that the node does not lead. The caller holds the cluster's lock. */
     void ledElsewhere(FakeTopic topic, int partition) {
         if (!frozen) {

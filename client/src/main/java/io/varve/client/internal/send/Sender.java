@@ -105,6 +105,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
         BatchCodec codec = BatchCodec.valueOf(settings.codec().name());
         this.discovery = new TopicDiscovery(
                 context,
+                settings.deliveryTimeout().toNanos(),
                 mailbox,
                 core,
                 topics,

@@ -45,7 +45,7 @@ final class TopicBuffers {
     private volatile boolean compacted;
     private volatile boolean allowsDelays;
     private volatile long retentionMs;
-    private final List<KeptRecord> kept = new ArrayList<>(); // guarded by this
+    private final List<Waiting> kept = new ArrayList<>(); // guarded by this
     private CompletableFuture<Void> routed = CompletableFuture.completedFuture(null); // guarded by this
     private boolean requesting; // guarded by this
     private boolean closed; // guarded by this
@@ -158,10 +158,8 @@ final class TopicBuffers {
             if (partitions != null || closed) {
                 return false;
             }
-            if (kept.isEmpty()) {
-                routed = new CompletableFuture<>();
-            }
-            kept.add(record);
+            routed = new CompletableFuture<>();
+            kept.add(new Waiting(record, System.nanoTime(), routed));
             ask = !requesting;
             requesting = true;
         }
@@ -304,7 +302,8 @@ final class TopicBuffers {
         if (before == null) {
             sticky.set(ThreadLocalRandom.current().nextInt(count));
         }
-        for (KeptRecord r : kept) {
+        for (Waiting waiting : kept) {
+            KeptRecord r = waiting.record;
             budget.release(r.reservedBytes);
             VarveException error = r.waiter instanceof ConditionalBatch records
                     ? append(now, records)
@@ -313,30 +312,29 @@ final class TopicBuffers {
                 refused.report(r.waiter, error);
             }
         }
-        kept.clear();
         requesting = false;
         partitions = now;
-        routed.complete(null);
+        kept.forEach(waiting -> waiting.routed.complete(null));
+        kept.clear();
     }
 
-    /** Fails all kept records. */
-    void giveUp(VarveException error, Callbacks callbacks, Counts counts) {
-        List<KeptRecord> all;
-        CompletableFuture<Void> before;
-        synchronized (this) {
-            before = routed;
-            all = List.copyOf(kept);
-            kept.clear();
-            requesting = false;
-        }
-        all.forEach(record -> budget.release(record.reservedBytes)); // A callback may need this memory.
+    /** Fails the kept records that have waited at least for the given time, and returns whether others remain. */
+    synchronized boolean giveUp(long waitNanos, VarveException error, Callbacks callbacks, Counts counts) {
+        long now = System.nanoTime();
+        List<Waiting> expired = kept.stream()
+                .takeWhile(waiting -> now - waiting.sinceNanos >= waitNanos)
+                .toList();
+        kept.subList(0, expired.size()).clear();
+        requesting = !kept.isEmpty();
+        expired.forEach(waiting -> budget.release(waiting.record.reservedBytes)); // A callback may need this memory.
         callbacks.run(() -> {
-            for (KeptRecord record : all) {
+            for (Waiting waiting : expired) {
                 counts.recordsFailed.increment();
-                Waiters.failed(record.waiter, error);
+                Waiters.failed(waiting.record.waiter, error);
+                waiting.routed.complete(null);
             }
-            before.complete(null);
         });
+        return requesting;
     }
 
     /** Refuses further records. The caller must fail the kept ones with {@link #giveUp}. */
@@ -406,6 +404,9 @@ final class TopicBuffers {
     interface Refused {
         void report(Object waiter, VarveException error);
     }
+
+    /** A kept record, with the future for which a flush waits if no later record is kept yet. */
+    private record Waiting(KeptRecord record, long sinceNanos, CompletableFuture<Void> routed) {}
 
     /** A record whose partition cannot be chosen yet. */
     record KeptRecord(

@@ -7,6 +7,7 @@ import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.Cluster;
 import io.varve.client.internal.Errors;
 import io.varve.client.internal.Exceptions;
+import io.varve.client.internal.TlsFailures;
 import io.varve.client.internal.TopicViews;
 import io.varve.client.internal.producer.ProducerCore;
 import io.varve.client.internal.producer.TopicView;
@@ -34,10 +35,12 @@ final class TopicDiscovery implements Cluster.TopicListener {
     private final BufferFactory buffers;
     private final Callbacks callbacks;
     private final Counts counts;
+    private final long deliveryTimeoutNanos;
     private boolean stopped;
 
     TopicDiscovery(
             ClientContext context,
+            long deliveryTimeoutNanos,
             Mailbox mailbox,
             ProducerCore core,
             Map<String, TopicBuffers> topics,
@@ -45,6 +48,7 @@ final class TopicDiscovery implements Cluster.TopicListener {
             Callbacks callbacks,
             Counts counts) {
         this.context = context;
+        this.deliveryTimeoutNanos = deliveryTimeoutNanos;
         this.mailbox = mailbox;
         this.core = core;
         this.topics = topics;
@@ -110,7 +114,16 @@ final class TopicDiscovery implements Cluster.TopicListener {
             ErrorDetails error = failure == null
                     ? Errors.network("the node sent no metadata", Outcome.NOT_APPLIED)
                     : ClientContext.asVarveException(failure).details();
-            failUnrouted(topic, error.withOutcome(Outcome.NOT_APPLIED));
+            // If TLS fails at every node, the client is misconfigured, and waiting would only delay the message.
+            boolean retry = error.retriable() && !error.reason().equals(TlsFailures.REASON);
+            if (retry) {
+                error = error.withMessage(error.message() + "; the delivery timeout of "
+                        + deliveryTimeoutNanos / 1_000_000 + " ms has expired");
+            }
+            var notSent = Exceptions.of(error.withOutcome(Outcome.NOT_APPLIED));
+            if (topic.giveUp(retry ? deliveryTimeoutNanos : 0, notSent, callbacks, counts)) {
+                context.timer().after(RETRY_NANOS, () -> ask(topic));
+            }
         } else if (metadata.hasError()) {
             topic.missingSinceNanos = topic.missingSinceNanos == 0 ? now : topic.missingSinceNanos;
             if (metadata.getError().getRetriable()
@@ -146,6 +159,6 @@ final class TopicDiscovery implements Cluster.TopicListener {
 
     /** Fails the records that wait for the topic's partitions. */
     void failUnrouted(TopicBuffers topic, ErrorDetails error) {
-        topic.giveUp(Exceptions.of(error), callbacks, counts);
+        topic.giveUp(0, Exceptions.of(error), callbacks, counts);
     }
 }
