@@ -351,6 +351,27 @@ class ProducerTest extends NodeFixture {
     }
 
     @Test
+    void shouldStopWatchingTheTopicsOfClosedProducers() {
+        node.createTopic("t0", 1);
+        try (var open = producer().build()) {
+            open.sendSync(ProducerRecord.of("t0", "a"));
+            for (int i = 0; i <= 100; i++) {
+                if (i > 0) {
+                    node.createTopic("t" + i, 1);
+                }
+                try (var once = producer().build()) {
+                    once.sendSync(ProducerRecord.of("t" + i, "b"));
+                }
+            }
+            await().untilAsserted(() ->
+                    assertThat(node.watchedTopics()).contains("t0", "t100").doesNotContain("t1", "t50"));
+
+            assertThat(open.sendSync(ProducerRecord.of("t1", "c")).offset()).isEqualTo(1);
+            await().untilAsserted(() -> assertThat(node.watchedTopics()).contains("t1"));
+        }
+    }
+
+    @Test
     void shouldReconnectWhenTheNodeComesBack() {
         node.createTopic("t", 1);
         try (Producer<String, String> p = producer().build()) {

@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +43,7 @@ public final class Cluster {
     private final Failovers failovers;
     private volatile long lastMetadataNanos; // volatile: written by the threads that receive metadata
     private volatile long comparedNanos = System.nanoTime(); // volatile: callers race, which costs one more request
-    private final List<TopicListener> listeners = new CopyOnWriteArrayList<>();
+    private final WatchedTopics watched;
     private final Map<String, CompletableFuture<TopicMetadata>> refreshing = new ConcurrentHashMap<>();
     private final Set<CompletableFuture<?>> open = ConcurrentHashMap.newKeySet();
     private volatile boolean closed; // volatile: written by the closing thread, read by all callers
@@ -56,6 +55,7 @@ public final class Cluster {
 
     Cluster(ClientSettings settings, Routes routes, Connections connections, Timer timer) {
         this.routes = routes;
+        this.watched = new WatchedTopics(routes);
         this.settings = settings;
         this.connections = connections;
         this.timer = timer;
@@ -80,11 +80,11 @@ public final class Cluster {
 
     /** Notifies the listener of metadata changes until {@link #removeListener} is called. */
     public void addListener(TopicListener listener) {
-        listeners.add(listener);
+        watched.addListener(listener);
     }
 
     public void removeListener(TopicListener listener) {
-        listeners.remove(listener);
+        watched.removeListener(listener);
     }
 
     /** Returns the advertised address of a node, or null if it is unknown. */
@@ -107,10 +107,16 @@ public final class Cluster {
         return routes.topic(topic);
     }
 
-    /** Starts watching a topic, so that listeners are notified of leader changes. */
-    public void follow(String topic) {
-        watch.want(topic);
-        standby.want(topic);
+    /** Watches a topic for leader changes, at least until the listener is removed. */
+    public void follow(TopicListener listener, String topic) {
+        if (watched.add(listener, topic)) {
+            watch.topicsChanged();
+            standby.topicsChanged();
+        }
+    }
+
+    List<String> watchedTopics() {
+        return watched.names();
     }
 
     /** Starts watching the nodes, so that {@link Failovers} works before any topic is in use. */
@@ -163,7 +169,7 @@ public final class Cluster {
         metadataReceived();
         Set<String> changed = routes.learn(answer);
         if (!changed.isEmpty()) {
-            listeners.forEach(listener -> listener.changed(changed));
+            watched.listeners().forEach(listener -> listener.changed(changed));
         }
     }
 
@@ -184,7 +190,7 @@ public final class Cluster {
             return false;
         }
         if (changed) {
-            listeners.forEach(listener -> listener.changed(Set.of(topic)));
+            watched.listeners().forEach(listener -> listener.changed(Set.of(topic)));
         }
         return changed;
     }

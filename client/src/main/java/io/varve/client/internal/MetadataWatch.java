@@ -9,8 +9,6 @@ import io.varve.proto.v1.MetadataServiceGrpc;
 import io.varve.proto.v1.WatchMetadataRequest;
 import io.varve.proto.v1.WatchMetadataResponse;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -46,7 +44,6 @@ final class MetadataWatch {
     private final Timer timer;
     private final boolean isStandby;
     private final int heartbeatMs;
-    private final Set<String> wanted = ConcurrentHashMap.newKeySet();
     private @Nullable Watch current;
     /** Replaces the current stream when its first message arrives. */
     private @Nullable Watch next;
@@ -76,11 +73,9 @@ final class MetadataWatch {
         this.timer = timer;
     }
 
-    /** Adds a topic to the watch, which is cheap if it is already watched. <i>Thread-safe.</i> */
-    void want(String topic) {
-        if (wanted.add(topic)) {
-            post(this::openSoon);
-        }
+    /** Opens a stream for the current set of topics. <i>Thread-safe.</i> */
+    void topicsChanged() {
+        post(this::openSoon);
     }
 
     /** Starts watching the nodes, even without a topic. <i>Thread-safe.</i> */
@@ -279,7 +274,7 @@ final class MetadataWatch {
             call = started;
             started.request(1);
             started.sendMessage(WatchMetadataRequest.newBuilder()
-                    .addAllTopics(List.copyOf(wanted))
+                    .addAllTopics(cluster.watchedTopics())
                     .setSignOfLifeMs(heartbeatMs)
                     .build());
             started.halfClose();

@@ -89,6 +89,11 @@ final class Routes {
         return known == null ? null : known.topic;
     }
 
+    /** Forgets all other topics. */
+    synchronized void retain(Set<String> names) {
+        topics.keySet().retainAll(names);
+    }
+
     /** Merges a response into the cache, and returns the names of the topics whose metadata has changed. */
     synchronized Set<String> learn(ClusterMetadata answer) {
         if (!answer.getClusterId().equals(clusterId)) {

@@ -196,6 +196,14 @@ public final class FakeNode implements AutoCloseable {
         }
     }
 
+    public List<String> watchedTopics() {
+        synchronized (cluster) {
+            return watchers.stream()
+                    .flatMap(w -> w.request.getTopicsList().stream())
+                    .toList();
+        }
+    }
+
     /** Returns the heartbeat interval of each open metadata watch. */
     public List<Integer> watchIntervalsMs() {
         synchronized (cluster) {

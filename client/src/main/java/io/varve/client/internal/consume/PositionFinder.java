@@ -10,6 +10,7 @@ import io.varve.client.Outcome;
 import io.varve.client.Start;
 import io.varve.client.TopicPartition;
 import io.varve.client.internal.ClientContext;
+import io.varve.client.internal.Cluster.TopicListener;
 import io.varve.client.internal.ConsumerSettings;
 import io.varve.client.internal.Errors;
 import io.varve.client.internal.MembershipSettings;
@@ -40,13 +41,20 @@ final class PositionFinder {
     private final ClientContext context;
     private final ConsumerSettings settings;
     private final OffsetLookup lookup;
+    private final TopicListener listener;
     private final @Nullable StoredOffsets stored;
     private final Consumer<Runnable> inbox;
 
-    PositionFinder(ClientContext context, ConsumerSettings settings, OffsetLookup lookup, Consumer<Runnable> inbox) {
+    PositionFinder(
+            ClientContext context,
+            ConsumerSettings settings,
+            OffsetLookup lookup,
+            TopicListener listener,
+            Consumer<Runnable> inbox) {
         this.context = context;
         this.settings = settings;
         this.lookup = lookup;
+        this.listener = listener;
         this.inbox = inbox;
         MembershipSettings group = settings.group();
         this.stored = group == null ? null : new StoredOffsets(context, group.id(), settings.readsCommitted());
@@ -79,7 +87,7 @@ final class PositionFinder {
                 positions.put(cursor.partition, cursor.unresolved);
             }
         }
-        context.cluster().follow(topic);
+        context.cluster().follow(listener, topic);
         TopicMetadata known = context.cluster().known(topic);
         var metadata = known == null ? context.cluster().refresh(topic) : CompletableFuture.completedFuture(known);
         var lookups = metadata.thenApply(found -> findByLeader(found, positions));

@@ -59,7 +59,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
     Subscriptions(ClientContext context, ConsumerSettings settings, OffsetLookup lookup, ConsumerCounts counts) {
         this.context = context;
         this.settings = settings;
-        this.positions = new PositionFinder(context, settings, lookup, inbox::add);
+        this.positions = new PositionFinder(context, settings, lookup, this, inbox::add);
         this.counts = counts;
         context.cluster().addListener(this);
     }
@@ -358,7 +358,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
 
     private void subscribe(PartitionCursor cursor, int share, long now) {
         Cluster cluster = context.cluster();
-        cluster.follow(cursor.partition.topic());
+        cluster.follow(this, cursor.partition.topic());
         TopicMetadata topic = cluster.known(cursor.partition.topic());
         if (topic == null || cursor.stale) {
             refresh(cursor);

@@ -83,7 +83,7 @@ final class Worker implements Cluster.TopicListener {
 
     void start() {
         context.cluster().addListener(this);
-        settings.topics().forEach(context.cluster()::follow);
+        settings.topics().forEach(topic -> context.cluster().follow(this, topic));
         event((core, now) -> {});
     }
 

@@ -83,7 +83,7 @@ final class TopicDiscovery implements Cluster.TopicListener {
     /** Requests the partitions of a topic for records that wait for them. It only posts. */
     void ask(TopicBuffers topic) {
         mailbox.post(() -> {
-            context.cluster().follow(topic.topic);
+            context.cluster().follow(this, topic.topic);
             context.cluster()
                     .refresh(topic.topic)
                     .whenComplete((metadata, failure) -> mailbox.post(() -> learned(topic, metadata, failure)));
