@@ -15,6 +15,7 @@ import io.varve.client.errors.UnknownTopicOrPartitionException;
 import io.varve.client.fake.FakeLog;
 import io.varve.client.fake.FakeNode;
 import io.varve.client.fake.FakeNode.Fault;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -347,6 +348,29 @@ class ProducerTest extends NodeFixture {
                     .hasMessageContaining(node.address())
                     .hasMessageContaining("500 ms")
                     .hasMessageContaining("refused");
+        }
+    }
+
+    @Test
+    void shouldNotRetainTheFutureOfAnAcknowledgedRecord() {
+        node.createTopic("t", 1);
+        Duration never = Duration.ofHours(1);
+        try (var patient = VarveClient.builder()
+                        .bootstrap(node.address())
+                        .requestTimeout(never)
+                        .build();
+                var p = patient.producer()
+                        .linger(Duration.ZERO)
+                        .deliveryTimeout(never)
+                        .build()) {
+            p.sendSync(ProducerRecord.of("t", new byte[1]));
+            var future = new WeakReference<>(p.send(ProducerRecord.of("t", new byte[1])));
+            p.flush();
+
+            await().until(() -> {
+                System.gc();
+                return future.refersTo(null);
+            });
         }
     }
 

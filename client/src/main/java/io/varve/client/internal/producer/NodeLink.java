@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.producer;
 
-import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
@@ -60,8 +59,8 @@ final class NodeLink {
         return throttledUntilNanos > now ? throttledUntilNanos : PartitionQueue.NEVER;
     }
 
-    /** The attempts on this stream, oldest first, including abandoned ones. An ended attempt stays until it reaches the head. */
-    private final ArrayDeque<SendAttempt> pending = new ArrayDeque<>();
+    /** The unanswered attempts on this stream, oldest first, including abandoned ones. */
+    private final Set<SendAttempt> pending = new LinkedHashSet<>();
 
     NodeLink(int node) {
         this.node = node;
@@ -87,9 +86,14 @@ final class NodeLink {
         pending.add(flight);
     }
 
+    /** Drops an attempt as soon as it ends, because it refers to its batch's bytes and callbacks. */
+    void removePending(SendAttempt flight) {
+        pending.remove(flight);
+    }
+
     /** Returns whether an unanswered attempt is for a partition that the node still leads. */
     boolean hasAttemptAsLeader() {
-        return pending.stream().anyMatch(flight -> !flight.ended && flight.queue.leader == node);
+        return pending.stream().anyMatch(flight -> flight.queue.leader == node);
     }
 
     void clearPending() {
@@ -98,11 +102,6 @@ final class NodeLink {
 
     /** Returns when the oldest unanswered attempt was sent, or {@link PartitionQueue#NEVER} if there is none. */
     long silentSinceNanos() {
-        SendAttempt oldest = pending.peek();
-        while (oldest != null && oldest.ended) {
-            pending.remove();
-            oldest = pending.peek();
-        }
-        return oldest == null ? PartitionQueue.NEVER : oldest.sentNanos;
+        return pending.isEmpty() ? PartitionQueue.NEVER : pending.iterator().next().sentNanos;
     }
 }

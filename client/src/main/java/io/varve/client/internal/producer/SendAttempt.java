@@ -9,9 +9,6 @@ public final class SendAttempt {
     final NodeLink link;
     final long sentNanos;
 
-    /** Whether a result has arrived or the stream has ended. */
-    boolean ended;
-
     private final Batch batch;
     private final UUID topicId;
     private final int leaderEpoch;
@@ -43,7 +40,7 @@ public final class SendAttempt {
     }
 
     void end() {
-        ended = true;
+        link.removePending(this);
         link.unanswered--;
         batch.openFlights--;
         if (batch.round != null) {

@@ -287,7 +287,6 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
     }
 
     private void lookAt(PartitionBuffer buffer) {
-        looked.clear();
         PartitionBuffer.OpenBatch open = buffer.look(looked);
         long now = System.nanoTime();
         long due = !open.present()
@@ -299,6 +298,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
                 open.present() ? open.openedNanos() + settings.deliveryTimeout().toNanos() : Long.MAX_VALUE;
         List<Batch> full = new ArrayList<>(looked.size());
         looked.forEach(batch -> full.add(handOver(batch)));
+        looked.clear();
         core.collected(buffer.topic, buffer.partition, full, due, deadline, now);
     }
 
@@ -385,9 +385,9 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
         TopicBuffers buffers = topics.get(topic);
         List<PartitionBuffer> partitions = buffers == null ? List.of() : buffers.partitions();
         if (partition < partitions.size()) {
-            looked.clear();
             partitions.get(partition).sealAll(looked);
             looked.forEach(batch -> into.add(handOver(batch)));
+            looked.clear();
         }
     }
 
