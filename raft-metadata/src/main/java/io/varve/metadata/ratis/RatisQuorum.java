@@ -39,6 +39,7 @@ import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.rpc.CallId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
+import org.apache.ratis.util.LifeCycle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -385,6 +386,15 @@ public final class RatisQuorum implements MetadataQuorum {
         public boolean alive() {
             try {
                 return closed || server.getDivision(group).getInfo().isAlive();
+            } catch (IOException e) {
+                return false;
+            }
+        }
+
+        @Override
+        public boolean closing() {
+            try {
+                return division().getInfo().getLifeCycleState() == LifeCycle.State.CLOSING;
             } catch (IOException e) {
                 return false;
             }

@@ -15,6 +15,9 @@ final class Watchdog implements AutoCloseable {
     interface Target {
         boolean alive();
 
+        /** Returns whether the division has begun to stop, but has not finished. */
+        boolean closing();
+
         void died();
 
         /** Called once per second while the voter is alive. */
@@ -43,23 +46,35 @@ final class Watchdog implements AutoCloseable {
     /** Gives Ratis time to report the cause, such as the voter's removal, which it does only after closing everything. */
     private static final int DEAD_TICKS = 5;
 
+    /** A closing division first applies every committed entry, which can be its whole log just after a restart. */
+    private static final int CLOSING_TICKS = 60;
+
     private final Target target;
     private final long snapshotEveryTicks;
     private final SteadyTimer executor;
     private long ticks;
+    private int ticksClosing;
     private int ticksDead;
     private int ticksBehind;
     private long position;
 
     Watchdog(Target target, Duration snapshotInterval) {
+        this(target, snapshotInterval, PERIOD);
+    }
+
+    Watchdog(Target target, Duration snapshotInterval, Duration period) {
         this.target = target;
-        this.snapshotEveryTicks = Math.max(1, snapshotInterval.toMillis() / PERIOD.toMillis());
+        this.snapshotEveryTicks = Math.max(1, snapshotInterval.toMillis() / period.toMillis());
         this.executor = new SteadyTimer("raft-watchdog", TaskWatch.NONE);
-        executor.every("watching the voter", PERIOD, this::tick);
+        executor.every("watching the voter", period, this::tick);
     }
 
     private void tick() {
         if (!target.alive()) {
+            if (target.closing() && ticksClosing < CLOSING_TICKS) {
+                ticksClosing++;
+                return;
+            }
             ticksDead++;
             if (ticksDead == DEAD_TICKS) {
                 target.died();
