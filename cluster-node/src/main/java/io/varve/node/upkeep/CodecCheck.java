@@ -4,8 +4,14 @@ package io.varve.node.upkeep;
 import io.varve.node.health.NodeHealth;
 import io.varve.record.BatchCodec;
 import io.varve.record.CodecMissingException;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -21,6 +27,10 @@ public record CodecCheck(NodeHealth health) implements Runnable {
     private static final String COMPONENT = "codecs";
     private static final String REASON = "UNSUPPORTED_COMPRESSION_TYPE";
 
+    /** The names have a random part, so an installed library does not match. */
+    private static final Pattern UNPACKED_LIBRARY =
+            Pattern.compile("/(snappy-[^/\\s]+-[0-9a-f-]{36}-libsnappyjava|liblz4-java-\\d+)\\.so$", Pattern.MULTILINE);
+
     @Override
     public void run() {
         List<CodecMissingException> missing = Stream.of(BatchCodec.values())
@@ -34,6 +44,23 @@ public record CodecCheck(NodeHealth health) implements Runnable {
                     .formatted(names, missing.get(0).getMessage());
             LOG.error("{}", message);
             health.warn(COMPONENT, REASON, message);
+        }
+        deleteUnpackedLibraries();
+    }
+
+    /**
+     * Deletes the files that snappy and lz4 have unpacked for this process, which keeps its mappings of them. Both rely on
+     * {@code deleteOnExit}, but a node halts or is killed, so every start would leave another copy. This works only on Linux.
+     */
+    private static void deleteUnpackedLibraries() {
+        try {
+            String mappings = Files.readString(Path.of("/proc/self/maps"), StandardCharsets.ISO_8859_1);
+            Matcher library = UNPACKED_LIBRARY.matcher(mappings);
+            while (library.find()) {
+                Files.deleteIfExists(Path.of(System.getProperty("java.io.tmpdir"), library.group(1) + ".so"));
+            }
+        } catch (IOException e) {
+            LOG.debug("the unpacked compression libraries remain in the temporary directory: {}", e.toString());
         }
     }
 }
