@@ -9,16 +9,20 @@ import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
 import io.varve.storage.testkit.SimFs;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -74,6 +78,35 @@ class CompactionTest extends LogFixture {
         assertThat(report.complete()).isTrue();
         assertThat(log.logStartOffset()).isZero();
         assertThat(log.writtenEndOffset()).isEqualTo(5);
+    }
+
+    @Test
+    void shouldShowNoDamageToAScrubBetweenAnyTwoSteps() throws Exception {
+        append("a", "1");
+        append("a", "2");
+        log.roll().join();
+        directory.close();
+        Queue<Runnable> tasks = new ArrayDeque<>();
+        var executor = new AtomicReference<Executor>(Runnable::run);
+        IoPool pool = IoPool.of(task -> executor.get().execute(task));
+        directory = Directories.open(files.newProcess(), Directories.ROOT, SETTINGS, pool);
+        log = directory.find(Directories.LOG).orElseThrow();
+        executor.set(tasks::add); // The swap and the new index now fall into different steps.
+
+        var request = new CompactionRequest(500, 2, CompactionRequest.KEY_MAP_BYTES_MIN);
+        try (CompactionPass pass = log.compaction(request).orElseThrow()) {
+            while (!pass.isDone()) {
+                pass.step(300, 500);
+                while (!tasks.isEmpty()) {
+                    tasks.remove().run();
+                }
+                assertThat(log.scrub(0, 1 << 20).repaired()).isZero();
+            }
+        }
+        assertThat(text()).containsExactly("1 a=2");
+
+        files.flipBit(filesNamed(".timeindex").get(0), 0);
+        assertThat(log.scrub(0, 1 << 20).repaired()).isOne();
     }
 
     @Test

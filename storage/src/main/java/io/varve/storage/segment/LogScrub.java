@@ -69,13 +69,18 @@ final class LogScrub {
     }
 
     private boolean repairIndex(Segment segment, StoreFile file) throws IOException {
+        boolean wasWritten = segment.index().isWritten();
         if (segment.index().isIntact(segment.endOffset(), segment.sizeBytes())) {
             reads.finder().verifyTimes(segment, file);
             return false;
         }
-        LOG.warn("{}: its index is damaged; rebuilding it", segment);
+        // Around a compaction's swap, the files belong to the segment's predecessor or successor, which is no damage.
+        boolean isDamaged = wasWritten && state.segments().sealed().contains(segment);
+        if (isDamaged) {
+            LOG.warn("{}: its index is damaged; rebuilding it", segment);
+        }
         reads.finder().rebuild(segment, file);
-        return true;
+        return isDamaged;
     }
 
     /** Deletes the damaged producer snapshots and files of aborted ranges, which a replay can rebuild. */

@@ -219,6 +219,11 @@ final class SegmentIndex {
         return problems;
     }
 
+    /** Returns whether the files have entries for this segment, and no rebuild or swap is in progress. */
+    synchronized boolean isWritten() {
+        return inFile > 0 && !rebuilding;
+    }
+
     /** Returns whether the files of a sealed segment are complete and every entry has a valid CRC. */
     boolean isIntact(long endOffset, long sizeBytes) throws IOException {
         IndexFile offsets = offsets();
