@@ -62,8 +62,11 @@ public final class MirrorCore implements AutoCloseable {
         MetadataImage image = task.port().image();
         MirrorLink link = image.link(task.name()).orElse(null);
         boolean isMine = !isClosed && link != null && coordinator(image, task.name()) == nodeId;
-        if (isActive && (link == null || !isMine || link.createdIndex() != createdIndex)) {
-            abandonPromotion("the task of link " + task.name() + " has stopped on node " + nodeId);
+        boolean isDeleted = link == null || link.createdIndex() != createdIndex;
+        if (isActive && (isDeleted || !isMine)) {
+            if (planned != null) {
+                planned.abandon(isDeleted ? deleted() : notCoordinator());
+            }
             state.restartJobs();
             state = new TaskState(
                     task, loop); // X17: what this node saw of the source will be out of date if the task returns.
@@ -192,10 +195,7 @@ public final class MirrorCore implements AutoCloseable {
 
     private CompletableFuture<PromoteMirrorResponse> plan(PromoteMirrorRequest request, long timeoutMillis) {
         if (!isActive) {
-            throw new BrokerException(
-                    ErrorReason.ERROR_REASON_NOT_COORDINATOR,
-                    "node " + nodeId + " does not run the task of link " + task.name(),
-                    "try again");
+            throw notCoordinator();
         }
         PlannedPromotion running = planned;
         if (running != null && !running.result.isDone()) {
@@ -220,10 +220,18 @@ public final class MirrorCore implements AutoCloseable {
         return planned != null && !planned.result.isDone();
     }
 
-    private void abandonPromotion(String why) {
-        if (planned != null) {
-            planned.abandon(why);
-        }
+    /** Clients retry after this error, so a promotion follows the task to its next node. */
+    private BrokerException notCoordinator() {
+        return new BrokerException(
+                ErrorReason.ERROR_REASON_NOT_COORDINATOR,
+                "node " + nodeId + " does not run the task of link " + task.name(),
+                "try again");
+    }
+
+    /** This error is final, because a retry could promote another link of the same name. */
+    private BrokerException deleted() {
+        return PlannedPromotion.refusal(
+                "link " + task.name() + " was deleted meanwhile", "check the links with varve mirror status");
     }
 
     /** Stops the task, and fails a planned promotion that has not written its entry. */

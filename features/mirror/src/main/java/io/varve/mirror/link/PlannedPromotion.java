@@ -83,12 +83,15 @@ final class PlannedPromotion {
                 }));
     }
 
+    private void abandon(String blocker) {
+        abandon(refusal(blocker, "remove the cause and repeat the command; if the source is lost, use --force"));
+    }
+
     /** Fails the promotion, unless its entry is in flight and so decides the result. */
-    void abandon(String why) {
+    void abandon(BrokerException why) {
         if (!isSubmitting) {
             run.cancel();
-            result.completeExceptionally(
-                    refusal(why, "remove the cause and repeat the command; if the source is lost, use --force"));
+            result.completeExceptionally(why);
         }
     }
 

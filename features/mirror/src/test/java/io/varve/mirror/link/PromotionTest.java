@@ -16,6 +16,7 @@ import io.varve.metadata.command.MirrorCommand;
 import io.varve.proto.coordinator.v1.PackedQueueState;
 import io.varve.proto.v1.MirrorFinding;
 import io.varve.proto.v1.MirrorTopicDescription;
+import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.PromoteMirrorRequest;
 import io.varve.proto.v1.PromoteMirrorResponse;
 import io.varve.queue.state.QueueProgress;
@@ -263,13 +264,32 @@ class PromotionTest {
     }
 
     @Test
-    void shouldFailAPlannedPromotionWhenTheTaskMoves() {
+    void shouldLetTheClientRetryAPlannedPromotionWhenTheTaskMoves() {
         var result = start(request());
         world.run(2);
 
         world.image.leader(GroupSettings.TOPIC.name(), 2);
 
-        assertThat(refusal(result)).contains("has stopped on node 1");
+        assertThat(refusal(result)).contains("node 1 does not run the task");
+        var error = BrokerException.errorOf(catchThrowable(result::join));
+        assertThat(error.getRetriable()).isTrue();
+        assertThat(error.getOutcome()).isEqualTo(Outcome.OUTCOME_NOT_APPLIED);
+    }
+
+    @Test
+    void shouldNotLetTheClientRetryAPlannedPromotionWhoseLinkWasDeleted() {
+        var result = start(request());
+        var forced = start(request().setForce(true));
+        world.run(1);
+        assertThat(forced).isCompleted();
+
+        world.apply(new MirrorCommand.DeleteLink(LINK));
+        world.run(1);
+
+        assertThat(result).isCompletedExceptionally();
+        var error = BrokerException.errorOf(catchThrowable(result::join));
+        assertThat(error.getMessage()).contains("was deleted meanwhile");
+        assertThat(error.getRetriable()).isFalse();
     }
 
     @Test
