@@ -266,6 +266,10 @@ final class RestorePlan {
         if (replicas < topic.getReplicationFactor()) {
             configs.remove(TopicConfigCatalog.MIN_INSYNC_REPLICAS);
         }
+        // A reassignment can leave a topic with fewer replicas than its minimum, but a new topic cannot have fewer.
+        configs.computeIfPresent(
+                TopicConfigCatalog.MIN_INSYNC_REPLICAS,
+                (key, minimum) -> Integer.parseInt(minimum) > replicas ? null : minimum);
         return NewTopicSpec.of(name, topic.getPartitions(), replicas, configs);
     }
 

@@ -10,6 +10,7 @@ import io.varve.broker.checkpoint.NamedPartition;
 import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.MetadataRecord.GroupConfigRecord;
+import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TieringConfigs;
@@ -32,6 +33,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class RestoreTest {
     private final BackupWorld old = new BackupWorld(1);
@@ -100,6 +103,24 @@ class RestoreTest {
 
         assertThat(next.topic("orders").mode().isWritable()).isTrue();
         assertThat(next.topic("orders").partitions().get(0).isr()).containsExactlyInAnyOrder(1, 3);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 1", "3, 3", "4, 3"})
+    void shouldRestoreATopicThatHadFewerReplicasThanItsMinimum(int requestedReplicas, int expectedMinimum) {
+        orders();
+        TopicImage topic = old.topic("orders");
+        var configs = new TreeMap<>(topic.configs());
+        configs.put(TopicConfigCatalog.MIN_INSYNC_REPLICAS, "3");
+        old.image.plus(new TopicRecord(topic.id(), topic.name(), configs, topic.durability()));
+        old.pass(INTERVAL);
+        BackupWorld next = old.successor();
+        next.image.nodes(2, 3, 4);
+
+        next.restore(all().setReplicationFactor(requestedReplicas));
+
+        assertThat(next.topic("orders").mode().isWritable()).isTrue();
+        assertThat(next.topic("orders").partitions().get(0).minIsr()).isEqualTo(expectedMinimum);
     }
 
     @Test
