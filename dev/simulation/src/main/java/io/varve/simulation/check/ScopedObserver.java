@@ -17,6 +17,11 @@ public record ScopedObserver(UserLogs.Observer observer, Predicate<LogId> partit
     }
 
     @Override
+    public void imageApplied(int node, MetadataImage image) {
+        observer.imageApplied(node, image);
+    }
+
+    @Override
     public void appended(LogId id, BatchSeen batch, ByteBuffer bytes, boolean isFromProducer) {
         if (partitions.test(id)) {
             observer.appended(id, batch, bytes, isFromProducer);

@@ -28,6 +28,9 @@ public final class UserLogs extends Invariant {
     public interface Observer {
         void imageCommitted(MetadataImage image);
 
+        /** All replicas of this node have applied the image. */
+        default void imageApplied(int node, MetadataImage image) {}
+
         /** A leader appends a batch, which no replica has had before. */
         void appended(LogId id, BatchSeen batch, ByteBuffer bytes, boolean isFromProducer);
 
@@ -170,6 +173,11 @@ public final class UserLogs extends Invariant {
             }
             observers.forEach(observer -> observer.imageCommitted(now));
         }
+    }
+
+    @Override
+    void applied(int node, MetadataImage image) {
+        observers.forEach(observer -> observer.imageApplied(node, image));
     }
 
     @Override

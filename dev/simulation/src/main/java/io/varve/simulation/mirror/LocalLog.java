@@ -40,6 +40,7 @@ final class LocalLog {
     long localStartOffset;
 
     private long earlierSourceStart;
+    private boolean followsSource;
     private final UserLogs.@Nullable Tiers tiers;
 
     /** The highest end offset that a permitted loss has given up. */
@@ -67,11 +68,20 @@ final class LocalLog {
     void setMode(TopicMode now) {
         earlierSourceStart = sourceStart();
         mode = now;
+        followsSource |= now.isMirror();
+    }
+
+    /** X20: a promotion ends the copy when the leader applies it, which the command waits for. */
+    void leaderApplied(int leaderEpoch) {
+        if (!mode.isMirror() && leaderEpoch >= periods.lastKey()) {
+            earlierSourceStart = sourceStart();
+            followsSource = false;
+        }
     }
 
     /** Returns the highest log start that a source had while this log copied it. */
     long sourceStart() {
-        SourceLog copied = mode.isMirror() ? source() : null;
+        SourceLog copied = followsSource ? source() : null;
         return Math.max(earlierSourceStart, copied == null ? 0 : copied.startOffset());
     }
 

@@ -88,6 +88,14 @@ public final class MirrorChecks implements UserLogs.Observer {
         }
     }
 
+    @Override
+    public void imageApplied(int node, MetadataImage applied) {
+        logs.forEach((id, local) -> applied.topic(id.topicId())
+                .flatMap(topic -> topic.partition(id.partition()))
+                .filter(partition -> partition.leader() == node)
+                .ifPresent(partition -> local.leaderApplied(partition.leaderEpoch())));
+    }
+
     private void modeChanged(LocalLog local, TopicMode mode, int leaderEpoch) {
         TopicMode before = local.mode;
         local.setMode(mode);
