@@ -142,6 +142,9 @@ final class ProducerStateIsFunctionOfLog extends Invariant {
             }
             long millis = firstAppendedMillis.getOrDefault(batch.batchId(), 0L);
             bytes.putLong(BatchHeader.BASE_OFFSET_AT, batch.baseOffset());
+            if (isCutByReset(replica, batch, bytes)) {
+                continue;
+            }
             replay.states.replay(bytes, 0, millis);
             if (batch.endOffset() <= resetOffset) {
                 replay.states.forgetOpenTransactions();
@@ -152,6 +155,12 @@ final class ProducerStateIsFunctionOfLog extends Invariant {
             }
         }
         return replay;
+    }
+
+    /** O5: a trim can put the remote end inside a batch. A reset loses the rest of that batch, so its retry is not a duplicate. */
+    private static boolean isCutByReset(ReplicaMirror replica, BatchSeen batch, ByteBuffer bytes) {
+        return replica.partition.resets.contains(batch.endOffset())
+                && batch.baseOffset() + BatchHeader.lastOffsetDelta(bytes, 0) >= batch.endOffset();
     }
 
     private ByteBuffer headerOf(Sending sending) {

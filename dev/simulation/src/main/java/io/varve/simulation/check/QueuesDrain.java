@@ -70,7 +70,17 @@ final class QueuesDrain {
                 return history.describe(offset) + " is unfinished at " + nowMillis + ": " + entry.getValue();
             }
         }
-        return unread(history, state, nowMillis);
+        return startsInOpenTransaction(history) ? null : unread(history, state, nowMillis);
+    }
+
+    /** Q19: a queue that starts at the latest offset can be ahead of the last stable offset, which a paused mirror never advances. */
+    private boolean startsInOpenTransaction(QueueHistory history) {
+        long end = evidence.partition(history.log).committed.endOffset();
+        return history.settings.mode().readsCommitted()
+                && truth.offsets(history.log, 0, Math.min(history.startOffset, end))
+                        .filter(offset -> !truth.isGone(history, offset))
+                        .mapToObj(offset -> truth.record(history.log, offset))
+                        .anyMatch(record -> record != null && record.outcome() == TransactionTruth.Outcome.UNDECIDED);
     }
 
     /** Reading alone causes no write, so records that wait for their key may lie beyond the stored end offset. */

@@ -223,12 +223,12 @@ final class BucketChecks implements Bucket.Watcher {
         return history;
     }
 
-    /** O4: an operator ends the conflict about a missing manifest with a trim to the local start or beyond. */
+    /** O4: an operator or a link ends the conflict about a missing manifest with a trim to the local start or beyond. */
     private boolean isRecreatedByTrim(RemotePrefix prefix, TierLog log, Manifest manifest) {
         return wasManifestHidden(prefix, log.id.partition())
                 && manifest.getSequence() == 1
                 && manifest.getLogStartOffset() > 0
-                && manifest.getLogStartOffset() <= log.requestedTrim;
+                && manifest.getLogStartOffset() <= log.trimOffset();
     }
 
     /** O18: a restore that repeats its copy writes the manifest again, with new markers, if the store has lost the first one. */

@@ -141,13 +141,19 @@ final class TierLog {
         return earlier == null ? history : earlier.getValue();
     }
 
+    /** Returns the highest offset to which an operator, or the source of a mirror, has asked to trim (O20). */
+    long trimOffset() {
+        requestedTrim = Math.max(requestedTrim, sourceStart.getAsLong());
+        return requestedTrim;
+    }
+
     /** Returns the offset below which trims and the total retention allow the deletion of these batches. */
     long expiredOffset(History of, long nowMillis) {
-        requestedTrim = Math.max(requestedTrim, sourceStart.getAsLong());
+        long trimOffset = trimOffset();
         if (expiredBeforeHold >= 0 || isCompacted() || !hadRetention) {
-            return Math.max(requestedTrim, expiredBeforeHold);
+            return Math.max(trimOffset, expiredBeforeHold);
         }
-        return expiredFrom(Math.max(startOffset, requestedTrim), of, nowMillis);
+        return expiredFrom(Math.max(startOffset, trimOffset), of, nowMillis);
     }
 
     /** Returns the first offset from this one on that the total retention keeps. */
