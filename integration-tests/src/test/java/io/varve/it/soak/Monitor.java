@@ -4,6 +4,9 @@ package io.varve.it.soak;
 import static io.varve.it.soak.Resource.DIRECT;
 import static io.varve.it.soak.Resource.FILES;
 import static io.varve.it.soak.Resource.HEAP;
+import static io.varve.it.soak.Resource.LOGS;
+import static io.varve.it.soak.Resource.OTHER_DISK;
+import static io.varve.it.soak.Resource.STORE;
 import static io.varve.it.soak.Resource.THREADS;
 
 import io.varve.it.process.ClusterProcesses;
@@ -56,11 +59,14 @@ final class Monitor {
         double cores = cores("clients", ProcessHandle.current().pid(), second, seconds);
         long diskBytes = 0;
         for (int id : nodes.ids()) {
-            long bytes = size(nodes.files(id).dataDirectory().toFile());
-            diskBytes += bytes;
-            charts.add("disk in MiB", name(id), second, bytes / MIB);
+            File directory = nodes.files(id).dataDirectory().toFile();
+            long logBytes = size(new File(directory, "logs"));
+            long otherBytes = size(directory.listFiles(file -> !file.getName().equals("logs")));
+            diskBytes += logBytes + otherBytes;
+            charts.add(LOGS.title(), name(id), second, logBytes / MIB);
+            charts.add(OTHER_DISK.title(), name(id), second, otherBytes / MIB);
         }
-        charts.add("disk in MiB", "remote store", second, size(store.toFile()) / MIB);
+        charts.add(STORE.title(), Resource.ALL_NODES, second, size(store.toFile()) / MIB);
         if (diskBytes > MAX_DISK_BYTES) {
             workloads.violation("the nodes use " + diskBytes + " bytes of disk, more than " + MAX_DISK_BYTES);
         }
@@ -157,9 +163,11 @@ final class Monitor {
     /** Unlike {@link Files#walk}, this tolerates files that are deleted meanwhile. */
     private static long size(File file) {
         File[] children = file.listFiles();
-        return children == null
-                ? file.length()
-                : Arrays.stream(children).mapToLong(Monitor::size).sum();
+        return children == null ? file.length() : size(children);
+    }
+
+    private static long size(File[] files) {
+        return Arrays.stream(files).mapToLong(Monitor::size).sum();
     }
 
     static String name(int id) {

@@ -8,12 +8,18 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.function.Consumer;
 
-/** A resource of a node that must level off during a soak run. */
+/** A resource that must level off during a soak run. */
 enum Resource {
     HEAP("live heap in MiB", 0.5),
     DIRECT("direct memory in MiB", 2),
     THREADS("threads", 2),
-    FILES("open files", 10);
+    FILES("open files", 10),
+    LOGS("logs on disk in MiB", 2),
+    OTHER_DISK("journal and metadata on disk in MiB", 2),
+    STORE("remote store in MiB", 2);
+
+    /** The only series of {@link #STORE}. */
+    static final String ALL_NODES = "all nodes";
 
     /** Stored state and caches grow for half an hour, and only the second half of a run is judged. */
     private static final Duration SHORTEST_JUDGED_RUN = Duration.ofHours(1);
@@ -49,15 +55,16 @@ enum Resource {
         }
         List<String> violations = new ArrayList<>();
         for (Resource resource : values()) {
-            for (String node : nodes) {
+            List<String> series = resource == STORE ? List.of(ALL_NODES) : nodes;
+            for (String node : series) {
                 NavigableMap<Long, Double> samples = charts.series(resource.title, node);
-                int baseline = node.equals(nodes.get(0)) ? 50 : 75;
+                int baseline = node.equals(series.get(0)) ? 50 : 75;
                 double before = percentile(baseline, samples.subMap(seconds / 2, seconds * 3 / 4));
                 double after = percentile(50, samples.subMap(seconds * 3 / 4, seconds + 1));
                 boolean level = after - before <= Math.max(resource.noise, before * TOLERATED_GROWTH);
                 String verdict =
                         level ? "levelled off" : Double.isNaN(after - before) ? "TOO FEW SAMPLES" : "STILL GROWING";
-                output.accept("%-20s %s: p%d %6.1f in the third quarter, p50 %6.1f in the last: %s"
+                output.accept("%-35s %9s: p%d %6.1f in the third quarter, p50 %6.1f in the last: %s"
                         .formatted(resource.title, node, baseline, before, after, verdict));
                 if (!level) {
                     violations.add(resource.title + " of " + node + ": " + verdict);

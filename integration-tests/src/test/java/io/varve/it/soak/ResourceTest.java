@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class ResourceTest {
     private final List<String> output = new ArrayList<>();
+    private IntToDoubleFunction store = minute -> 50;
 
     @Test
     void shouldFailAnHourInWhichAResourceKeepsGrowing() {
@@ -50,6 +51,13 @@ class ResourceTest {
                 .containsExactly("direct memory in MiB of node 2: STILL GROWING");
     }
 
+    @Test
+    void shouldFailAGrowingRemoteStoreOnceForAllNodes() {
+        store = minute -> 50 + minute / 4.0;
+
+        assertThat(judge(90, minute -> 105)).containsExactly("remote store in MiB of all nodes: STILL GROWING");
+    }
+
     private List<String> judge(int minutes, IntToDoubleFunction directMemory) {
         return judge(minutes, directMemory, minute -> 72);
     }
@@ -63,6 +71,7 @@ class ResourceTest {
                 charts.add(
                         resource.title(), "node 2", 60L * minute, varies ? ofRestartedNode.applyAsDouble(minute) : 50);
             }
+            charts.add(Resource.STORE.title(), Resource.ALL_NODES, 60L * minute, store.applyAsDouble(minute));
         }
         return Resource.judge(charts, List.of("node 1", "node 2"), 60L * minutes, output::add);
     }

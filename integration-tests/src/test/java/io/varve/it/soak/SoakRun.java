@@ -6,6 +6,7 @@ import ch.qos.logback.classic.LoggerContext;
 import io.grpc.Channel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.varve.client.PartitionQuery;
+import io.varve.client.TopicConfigChange;
 import io.varve.client.VarveClient;
 import io.varve.it.cluster.ClusterView;
 import io.varve.it.process.ClusterProcesses;
@@ -32,6 +33,8 @@ public final class SoakRun {
     private static final int SAMPLE_SECONDS = 10;
     private static final int DOWN_SECONDS = 20;
     private static final int HEAP_SAMPLES = 60;
+    private static final List<String> STATE_TOPICS =
+            List.of("__consumer_offsets", "__transactions", "__queue_state", "__mqtt_state", "_schemas");
 
     private interface Condition {
         boolean holds() throws Exception;
@@ -141,6 +144,7 @@ public final class SoakRun {
         mirror.start(clients);
         LogLoad logs = new LogLoad(clients, options.rate());
         logs.start();
+        compactStateTopicsEarly();
 
         beganNanos = System.nanoTime();
         long end = options.duration().toSeconds();
@@ -156,6 +160,22 @@ public final class SoakRun {
         watchUntil(() -> !workloads.isWriting() && workloads.audit() == 0);
         logs.checkCompacted();
         check();
+    }
+
+    /**
+     * The nodes create these topics without {@code topic.default.*}. At the run's rates, their first segments would take hours to fill, and their
+     * tombstones a day to expire, so compaction would never bound them.
+     */
+    private void compactStateTopicsEarly() {
+        for (String topic : STATE_TOPICS) {
+            var change = TopicConfigChange.of(topic).set("segment.ms", 120_000).set("delete.retention.ms", 300_000);
+            Awaitility.await("the creation of " + topic)
+                    .atMost(Ledger.DEADLINE)
+                    .pollInterval(Duration.ofSeconds(1))
+                    .ignoreExceptions()
+                    .untilAsserted(() ->
+                            client.admin().configs().alterTopicConfigs(change).join());
+        }
     }
 
     private static Channel channel(NodeFiles node) {
