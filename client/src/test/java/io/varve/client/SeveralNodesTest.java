@@ -244,12 +244,11 @@ class SeveralNodesTest {
         try (Producer<String, String> p = producer()) {
             p.sendSync(record(0, "a"));
             for (int id = 1; id <= 3; id++) {
-                if (id != 2) {
-                    cluster.node(id).lag();
-                }
+                cluster.node(id).lag();
             }
             cluster.elect("t", 0, 2);
-            // Node 1 refuses and names node 2. Stale metadata from the lagging nodes must not undo that.
+            // Only node 1's refusal names node 2, so no batch is still in flight to node 1. Stale metadata must not
+            // undo that.
             p.sendSync(record(0, "b"));
             int seen = cluster.node(1).producesSeen;
             for (int i = 0; i < 20; i++) {
