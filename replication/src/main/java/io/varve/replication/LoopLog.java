@@ -157,10 +157,10 @@ final class LoopLog implements ReplicaLog {
     }
 
     @Override
-    public void resetTo(long offset, Done done) {
+    public void resetTo(long offset, @Nullable ByteBuffer encodedProducers, Done done) {
         tail.clear();
         runtime.probe().cutting(log.id(), 0);
-        complete(snapshots.settled().thenCompose(none -> log.resetTo(offset)), done, end -> {
+        complete(snapshots.settled().thenCompose(none -> log.resetTo(offset, encodedProducers)), done, end -> {
             snapshots.rebuilt(offset, 0);
             runtime.probe().begunAnew(log.id(), offset);
         });

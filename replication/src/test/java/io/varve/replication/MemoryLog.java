@@ -44,6 +44,7 @@ public final class MemoryLog implements ReplicaLog {
     public boolean failed;
     public boolean damaged; // Reads fail.
     public boolean startSnapshotDamaged;
+    public boolean lacksRoomForProducers; // A reset with producer state fails.
     public LogException.@Nullable Kind refuseReopen;
     public LogException.@Nullable Kind refuseReplay; // Applies once.
     public Runnable onStaged = () -> {};
@@ -155,16 +156,21 @@ public final class MemoryLog implements ReplicaLog {
     }
 
     @Override
-    public void resetTo(long offset, Done done) {
-        change("resetTo " + offset);
+    public void resetTo(long offset, @Nullable ByteBuffer producers, Done done) {
+        change("resetTo " + offset + (producers == null ? "" : " with producers"));
         executor.accept(() -> {
             removeFrom(0);
             chain.clear();
-            start = offset;
-            durableStart = offset;
-            written = offset;
-            flushed = offset;
-            done.done(offset);
+            failed = producers != null && lacksRoomForProducers;
+            start = failed ? 0 : offset;
+            durableStart = start;
+            written = start;
+            flushed = start;
+            if (failed) {
+                done.failed(LogException.Kind.DISK_FULL, "no space");
+            } else {
+                done.done(offset);
+            }
         });
     }
 

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The log of one partition on this node's disk. Its methods fall into three groups.
@@ -292,10 +293,12 @@ public interface PartitionLog {
      * high watermark to {@code offset}, which may be any offset (P8). No chunk may be staged. Completes with
      * {@code offset}.
      *
-     * <p>A crash leaves one of three states: the old log with its high watermark at its start, an empty log at the old
-     * start, or the new log.
+     * <p>A crash or a failure leaves the old log or the new one. If there is a snapshot, it may also leave an empty log at offset 0, so
+     * that the log never starts at {@code offset} without its snapshot (P41).
+     *
+     * @param producerSnapshot the producer state as of {@code offset}, or null if that is empty
      */
-    CompletableFuture<Long> resetTo(long offset);
+    CompletableFuture<Long> resetTo(long offset, @Nullable ByteBuffer producerSnapshot);
 
     /**
      * Durably advances the log start offset to the lower of {@code offset} and {@code highWatermark}, and deletes the

@@ -116,7 +116,7 @@ class AbortedFilesTest {
         assertThat(aborted.endOffsets()).containsExactly(2L, 4L, 6L, 8L);
         replica.log.advanceLogStart(4, 8).join();
         assertThat(aborted.endOffsets()).containsExactly(6L, 8L);
-        replica.log.resetTo(20).join();
+        replica.log.resetTo(20, null).join();
         assertThat(aborted.endOffsets()).isEmpty();
     }
 

@@ -315,7 +315,7 @@ class CompactionTest extends LogFixture {
         compacted(500);
         compacted(5000);
         assertThat(log.tombstoneHorizon()).isEqualTo(1);
-        log.resetTo(10).join();
+        log.resetTo(10, null).join();
         assertThat(log.tombstoneHorizon()).isZero();
         append("a", "1");
         append("a", "2");

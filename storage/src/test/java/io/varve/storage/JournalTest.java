@@ -104,7 +104,7 @@ class JournalTest extends LogFixture {
     @Test
     void shouldNotBringBackAnythingIntoALogThatBeginsAnew() throws Exception {
         append(Directories.LOG, 1, "a", "b");
-        log(Directories.LOG).resetTo(0).join();
+        log(Directories.LOG).resetTo(0, null).join();
         losePower();
         assertThat(log(Directories.LOG).writtenEndOffset()).isZero();
 

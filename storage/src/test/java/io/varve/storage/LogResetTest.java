@@ -11,7 +11,9 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -82,7 +84,7 @@ class LogResetTest extends LogFixture {
     void shouldBeginAnewAtAnyOffset() throws Exception {
         for (long offset : new long[] {0, 2, 3, 7, 20, 1_000_000}) {
             begin(1, 3);
-            assertThat(done(log.resetTo(offset))).isEqualTo(offset);
+            assertThat(done(log.resetTo(offset, null))).isEqualTo(offset);
             assertEmptyAt(offset);
             assertThat(log.epochChain()).isEmpty();
             files.losePower();
@@ -101,13 +103,13 @@ class LogResetTest extends LogFixture {
 
     @Test
     void shouldBeginAnewTwiceAndWhenItIsEmpty() throws Exception {
-        assertThat(done(log.resetTo(30))).isEqualTo(30);
-        assertThat(done(log.resetTo(40))).isEqualTo(40);
+        assertThat(done(log.resetTo(30, null))).isEqualTo(30);
+        assertThat(done(log.resetTo(40, null))).isEqualTo(40);
         append(9, "x");
-        assertThat(done(log.resetTo(50))).isEqualTo(50);
+        assertThat(done(log.resetTo(50, null))).isEqualTo(50);
         assertEmptyAt(50);
         log = directory.create(new LogId(Directories.LOG.topicId(), 5), SETTINGS);
-        assertThat(done(log.resetTo(60))).isEqualTo(60);
+        assertThat(done(log.resetTo(60, null))).isEqualTo(60);
         assertEmptyAt(60);
     }
 
@@ -117,7 +119,7 @@ class LogResetTest extends LogFixture {
         pool.run(directory::close);
         directory = late.directly(() -> Directories.open(files, Directories.ROOT, SETTINGS, late));
         log = directory.find(Directories.LOG).orElseThrow();
-        var reset = log.resetTo(30);
+        var reset = log.resetTo(30, null);
         assertThat(log.stage(at(20, 5, produced(1, "x")))).isTrue();
         late.drain();
         assertThat(reset).isCompletedExceptionally();
@@ -144,7 +146,7 @@ class LogResetTest extends LogFixture {
         long start = log.logStartOffset();
         boolean powerLoss = seed % 4 < 2;
         files.crashAfter(operations, powerLoss);
-        Long result = done(log.resetTo(offset));
+        Long result = done(log.resetTo(offset, null));
         boolean died = files.process() != 0;
         assertThat(result).isEqualTo(died ? null : offset);
         directory.abandon();
@@ -163,7 +165,7 @@ class LogResetTest extends LogFixture {
             assertThat(log.logStartOffset()).as(where).isEqualTo(start);
             outcomes.merge("old", 1, Integer::sum);
         }
-        assertThat(done(log.resetTo(offset + 1))).as(where).isEqualTo(offset + 1);
+        assertThat(done(log.resetTo(offset + 1, null))).as(where).isEqualTo(offset + 1);
         assertEmptyAt(offset + 1);
         records.clear();
         append(9, "x", "y", "z", "z");
@@ -174,11 +176,65 @@ class LogResetTest extends LogFixture {
     }
 
     @Test
+    void shouldNeverStartAtTheNewOffsetWithoutItsProducerSnapshot() throws Exception { // P41
+        Set<Long> starts = new TreeSet<>();
+        for (Interruption interruption : Interruption.values()) {
+            boolean isComplete = false;
+            for (int operations = 1; !isComplete; operations++) {
+                begin(operations, 3);
+                isComplete = resetWithSnapshot(interruption, operations);
+                String where = interruption + " at operation " + operations;
+                long start = log.logStartOffset();
+                starts.add(start);
+                if (start == 500) {
+                    assertThat(log.latestProducerSnapshot()).as(where).contains(new ProducerSnapshot(500, snapshot()));
+                } else if (start == 0) {
+                    assertEmptyAt(0);
+                } else {
+                    assertThat(Batches.readAll(log, 100)).as(where).isEqualTo(records.subList(3, 20));
+                }
+                assertThat(start == 500 || !isComplete).as(where).isTrue();
+            }
+        }
+        assertThat(starts).containsExactly(0L, 3L, 500L);
+    }
+
+    private enum Interruption {
+        KILL,
+        POWER_LOSS,
+        FULL_DISK
+    }
+
+    private static ByteBuffer snapshot() {
+        return ByteBuffer.wrap(new byte[] {7});
+    }
+
+    /** Interrupts a reset to offset 500, and opens the log again after a power loss. Returns whether the reset had completed. */
+    private boolean resetWithSnapshot(Interruption interruption, int operations) throws Exception {
+        if (interruption == Interruption.FULL_DISK) {
+            files.delete(Directories.ROOT.resolve(".ballast"));
+            files.failAfter(Operation.WRITE, operations);
+            files.failWith("No space left on device");
+        } else {
+            files.crashAfter(operations, interruption == Interruption.POWER_LOSS);
+        }
+        boolean isComplete = done(log.resetTo(500, snapshot())) != null;
+        if (interruption == Interruption.FULL_DISK && !isComplete) {
+            done(log.reopen());
+        }
+        directory.abandon();
+        pool.forget();
+        files.losePower();
+        open();
+        return isComplete;
+    }
+
+    @Test
     void shouldStayAsItIsWhenTheDiskIsFullBeforeAnythingIsGone() throws Exception {
         files.delete(Directories.ROOT.resolve(".ballast"));
         files.failAfter(Operation.WRITE, 1);
         files.failWith("No space left on device");
-        assertThat(done(log.resetTo(100))).isNull();
+        assertThat(done(log.resetTo(100, null))).isNull();
         assertThat(Batches.readAll(log, 100)).isEqualTo(records.subList(3, 20));
         assertThat(log.highWatermarkCheckpoint()).isEqualTo(18);
         directory.checkpoint();
@@ -191,7 +247,7 @@ class LogResetTest extends LogFixture {
     @Test
     void shouldGoOfflineWhenNobodyKnowsWhetherItHasBegun() throws Exception {
         files.failAfter(Operation.FORCE, 1);
-        assertThat(done(log.resetTo(100))).isNull();
+        assertThat(done(log.resetTo(100, null))).isNull();
         assertThat(directory.failure()).isPresent();
         assertThat(log.failure()).isPresent();
     }
@@ -203,7 +259,7 @@ class LogResetTest extends LogFixture {
         files.delete(Directories.ROOT.resolve(".ballast"));
         files.failAfter(Operation.WRITE, 3); // checkpoint, epochs, checkpoint
         files.failWith("No space left on device");
-        assertThat(done(log.resetTo(100))).isNull();
+        assertThat(done(log.resetTo(100, null))).isNull();
         assertThat(listener.heard)
                 .filteredOn(event -> event.startsWith("failure"))
                 .singleElement()

@@ -390,7 +390,7 @@ public final class Follower {
         return logFailure != null || followsWhenFull ? logFailure : diskFull;
     }
 
-    /** Accepts sessions again. Reopening completes an interrupted reset, so the log may now start above the high watermark. */
+    /** Accepts sessions again. Reopening completes an interrupted reset, so the log may now start above the high watermark, or be empty at offset 0. */
     public void logReopened() {
         logFailure = null;
         highWatermark.logReopened();

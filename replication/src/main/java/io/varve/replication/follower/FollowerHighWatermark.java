@@ -68,7 +68,7 @@ final class FollowerHighWatermark {
     }
 
     void logReopened() {
-        moveTo(Math.max(offset, log.logStartOffset())); // I10
+        moveTo(log.stagedEndOffset() == 0 ? 0 : Math.max(offset, log.logStartOffset())); // I10
     }
 
     /** Adopts the leader's high watermark as far as this log is durable, so that a checkpoint never exceeds what survives a crash (P16). */

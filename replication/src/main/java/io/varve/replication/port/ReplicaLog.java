@@ -130,8 +130,13 @@ public interface ReplicaLog {
      */
     void truncateTo(long offset, Done done);
 
-    /** Deletes all records and continues with an empty log at {@code offset} (P8). No chunk may be staged. */
-    void resetTo(long offset, Done done);
+    /**
+     * Deletes all records and continues with an empty log at {@code offset} (P8). No chunk may be staged. If it fails before it has stored
+     * the producer state, the log is reopened at offset 0 (P41).
+     *
+     * @param producers the encoded producer state as of {@code offset}, or null if that is empty
+     */
+    void resetTo(long offset, @Nullable ByteBuffer producers, Done done);
 
     /**
      * Advances the log start offset to the lower of {@code offset} and {@code highWatermark}; it never moves back

@@ -7,6 +7,7 @@ import io.varve.storage.LogException;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs one change of the log at a time. A completion that arrives after {@link #abandon}, or a second time, is ignored.
@@ -42,8 +43,8 @@ final class LogWork {
         log.truncateTo(offset, begin("truncation", then, failure));
     }
 
-    void resetTo(long offset, LongConsumer then, Failure failure) {
-        log.resetTo(offset, begin("truncation", then, failure));
+    void resetTo(long offset, @Nullable ByteBuffer producers, LongConsumer then, Failure failure) {
+        log.resetTo(offset, producers, begin("truncation", then, failure));
     }
 
     void reopen(LongConsumer then, Failure failure) {

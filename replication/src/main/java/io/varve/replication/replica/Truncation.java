@@ -62,10 +62,10 @@ final class Truncation {
         if (request == null) {
             return;
         }
-        ByteBuffer shipped = producersStored ? null : request.producers();
+        ByteBuffer shipped = producersStored || request.reset() ? null : request.producers();
         if (started == null) {
             apply(request);
-        } else if (shipped != null && (follower.isTruncating() || request.reset())) { // O5: a leader has no session.
+        } else if (shipped != null && follower.isTruncating()) {
             storeProducers(shipped);
         } else if (!producers.areValid() && follower.isTruncating()) {
             work.replayProducers(producers::replayed, onChangeFailed); // Replaying now saves the time at a failover.
@@ -80,7 +80,7 @@ final class Truncation {
     private void apply(TruncationRequest request) {
         if (request.reset()) {
             producers.lost(); // I18: the log keeps its records until the reset is done.
-            work.resetTo(request.toOffset(), end -> applied(request), onChangeFailed);
+            work.resetTo(request.toOffset(), request.producers(), end -> applied(request), onChangeFailed);
         } else if (request.toOffset() < log.stagedEndOffset() || hasEpochFrom(request.toOffset())) {
             if (request.toOffset() < log.stagedEndOffset()) {
                 producers.lost();
@@ -99,8 +99,9 @@ final class Truncation {
 
     private void applied(TruncationRequest request) {
         started = request;
-        if (request.reset() && request.producers() == null) {
-            producers.replayed(new ProducerStates());
+        if (request.reset()) {
+            ByteBuffer stored = request.producers();
+            producers.replayed(stored == null ? new ProducerStates() : ProducerStates.decode(stored));
         }
         follower.logTruncated();
     }

@@ -260,9 +260,30 @@ class FollowingTest extends FollowerFixture {
         rig.message(3, new ReplicaMessage.Producers(ID, 2, 1, 0, parts.get(0)));
         rig.message(3, new ReplicaMessage.Truncate(ID, 2, 1, 50, true, 1));
         rig.settle();
-        assertThat(rig.log.calls).endsWith("resetTo 50", "keepProducers");
+        assertThat(rig.log.calls).endsWith("resetTo 50 with producers");
         assertThat(rig.ack().writtenEndOffset()).isEqualTo(50);
         assertThat(rig.replica.producers().orElseThrow().sameAs(known)).isTrue();
+    }
+
+    @Test
+    void shouldClaimNoOffsetAfterAResetThatCouldNotStoreTheProducers() { // P41
+        replicateThree();
+        rig.log.lacksRoomForProducers = true;
+        rig.metadata(3, 2);
+        rig.open(3, 2, 1);
+        rig.message(
+                3,
+                new ReplicaMessage.Producers(
+                        ID, 2, 1, 0, ProducerParts.split(producers().encode()).get(0)));
+        rig.message(3, new ReplicaMessage.Truncate(ID, 2, 1, 50, true, 1));
+        rig.settle();
+        assertThat(rig.nack().code()).isEqualTo(NackCode.STORAGE_ERROR);
+        rig.tick(1_000_000_000L);
+        rig.settle();
+        assertThat(rig.log.calls).contains("reopen");
+        assertThat(rig.replica.highWatermark()).isZero();
+        rig.session(3, 2, 2, 0);
+        assertThat(rig.replica.status().detail()).isEmpty();
     }
 
     @Test

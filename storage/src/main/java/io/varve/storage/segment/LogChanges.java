@@ -8,11 +8,13 @@ import io.varve.storage.LogException;
 import io.varve.storage.LogException.Kind;
 import io.varve.storage.file.FileStore;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -143,15 +145,16 @@ final class LogChanges {
      * Resets the log to {@code offset} (P8), in these steps:
      *
      * <ol>
-     *   <li>A checkpoint records the reset. From here on, recovery completes it.
+     *   <li>A checkpoint records the reset. From here on, recovery completes it. It cannot supply the producer snapshot, so it then
+     *       leaves the log at offset 0, where the producer state is empty (P41).
      *   <li>All files are deleted atomically.
-     *   <li>The epochs are removed.
+     *   <li>The epochs are removed, and the producer snapshot is written.
      *   <li>A checkpoint records that the log is empty at {@code offset}.
      * </ol>
      *
      * <p>An interruption therefore leaves the old log or the new one, and never a partial log that looks intact.
      */
-    long resetTo(long offset) throws IOException {
+    long resetTo(long offset, @Nullable ByteBuffer producerSnapshot) throws IOException {
         state.health.requireUsable();
         requireNothingStaged("reset to " + offset);
         if (offset < 0) {
@@ -165,7 +168,7 @@ final class LogChanges {
                 state.offsets.writtenEnd());
         truncateJournal(0);
         try {
-            state.offsets.beginReset(offset);
+            state.offsets.beginReset(offset, producerSnapshot == null ? offset : 0);
         } catch (LogException e) {
             throw e.kind() == Kind.DISK_FULL ? e : writer.offline("reset to " + offset, e);
         }
@@ -185,6 +188,9 @@ final class LogChanges {
             state.offsets.endTruncation();
         }
         try {
+            if (producerSnapshot != null) {
+                producers.write(offset, producerSnapshot);
+            }
             state.offsets.completeReset();
         } catch (IOException e) {
             // The checkpoint still records the reset, so reopening completes it.
@@ -303,7 +309,8 @@ final class LogChanges {
         if (state.health.failure() == null) {
             return state.offsets.writtenEnd();
         }
-        if (state.offsets.start() > state.offsets.durableStart()) { // recovery deletes the segments below it
+        // Recovery deletes the segments below the start, or all files after a failed reset.
+        if (state.offsets.start() > state.offsets.durableStart() || state.offsets.isResetting()) {
             state.offsets.checkpointStart();
         }
         long written = state.offsets.writtenEnd();

@@ -34,7 +34,7 @@ final class LogOffsets {
     private volatile long writtenEnd;
     private volatile long stagedEnd;
     private volatile long highWatermark;
-    /** The target offset of a reset in progress, or {@link #NO_RESET}. */
+    /** The offset at which recovery completes the reset that is in progress, or {@link #NO_RESET}. */
     private volatile long resetOffset = NO_RESET;
 
     private volatile int truncationStamp;
@@ -170,11 +170,11 @@ final class LogOffsets {
     }
 
     /**
-     * Begins a reset, which a restart completes from here on. If the disk is full, nothing changes. After any other failure, it is unknown
-     * whether the reset was recorded.
+     * Begins a reset, which recovery completes at {@code offsetIfInterrupted} from here on. If the disk is full, nothing changes. After
+     * any other failure, it is unknown whether the reset was recorded.
      */
-    void beginReset(long offset) throws LogException {
-        resetOffset = offset;
+    void beginReset(long offset, long offsetIfInterrupted) throws LogException {
+        resetOffset = offsetIfInterrupted;
         try {
             home.checkpoint();
         } catch (LogException e) {
@@ -185,6 +185,10 @@ final class LogOffsets {
         }
         truncationStamp++;
         move(offset, offset, offset);
+    }
+
+    boolean isResetting() {
+        return resetOffset != NO_RESET;
     }
 
     /** Ends a truncation or the deletions of a reset, whether or not they succeeded. */

@@ -355,8 +355,8 @@ public final class SegmentedLog implements PartitionLog {
     }
 
     @Override
-    public CompletableFuture<Long> resetTo(long offset) {
-        return writer.submit(Step.CHANGE, () -> changes.resetTo(offset));
+    public CompletableFuture<Long> resetTo(long offset, @Nullable ByteBuffer producerSnapshot) {
+        return writer.submit(Step.CHANGE, () -> changes.resetTo(offset, producerSnapshot));
     }
 
     @Override
