@@ -5,6 +5,7 @@ import static io.varve.replication.ReplicaHouse.append;
 import static io.varve.replication.ReplicaHouse.get;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.varve.loop.LoopClock;
 import io.varve.replication.producer.AbortedRanges;
@@ -96,6 +97,23 @@ class BoundedReplayTest {
         trim(log, BATCHES - 1);
 
         assertThat(snapshots()).hasSizeLessThanOrEqualTo(2);
+    }
+
+    @Test
+    void shouldTrimByWayOfAnExistingSnapshotWhenNoNewOneFits() { // H15
+        try (ReplicaHouse house = house()) {
+            Partition partition = house.lead(0, 1);
+            fill(partition, true);
+            get(partition.addMissingSnapshot(BATCHES)); // It waits for the pending snapshots.
+            files.setCapacityBytes(files.usedBytes());
+
+            await().until(() -> {
+                get(partition.trim(BATCHES - 1));
+                return house.log(partition).logStartOffset() == BATCHES - 1;
+            });
+
+            assertThat(get(append(partition, batch(true, BATCHES)))).isInstanceOf(AppendResult.Appended.class);
+        }
     }
 
     @Test

@@ -174,6 +174,19 @@ class FullDiskTest extends LogFixture {
     }
 
     @Test
+    void shouldTrimOnAFullDiskWhoseCheckpointIsLargerThanTheFirstBallast() throws Exception { // H15
+        for (int partition = 10; partition < 6_500; partition++) {
+            LogId id = new LogId(Directories.LOG.topicId(), partition);
+            append(pool.directly(() -> directory.create(id, SETTINGS)), 1, "a");
+        }
+        appendRecords(20);
+        pool.run(directory::checkpoint);
+        fillDisk(0);
+
+        assertThat(pool.directly(() -> log.advanceLogStart(20, 22).join())).isEqualTo(20);
+    }
+
+    @Test
     void shouldDoLaterWhatAFullDiskRefusesOfADeletion() throws Exception {
         LogId other = new LogId(Directories.LOG.topicId(), 7);
         pool.directly(() -> directory.create(other, SETTINGS));

@@ -4,6 +4,7 @@ package io.varve.it.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.varve.client.Acks;
 import io.varve.client.Producer;
 import io.varve.client.ProducerRecord;
 import io.varve.client.VarveClient;
@@ -159,6 +160,36 @@ class FullDiskRemediesIT {
         assertThat(nodes.errorLines()).isEmpty();
     }
 
+    @Tag("release")
+    @Test
+    void shouldResumeAfterATrimWhenAnotherProgramHasTakenTheLastByte() throws IOException {
+        varve("topic create large --assignment 1,2,3");
+        write("large", Acks.ALL, 380);
+        for (int node : ALL) {
+            disks.of(node).fillCompletely();
+        }
+        fillUp(ALL);
+
+        varve(TRIM.formatted("large"));
+
+        await().atMost(RESUMES_WITHIN).until(() -> acknowledges("large") && acknowledges("other"));
+    }
+
+    @Tag("release")
+    @Test
+    void shouldResumeWithALowerMinIsrWhenUncommittedRecordsDoNotFitOnTheFollowers() throws IOException {
+        varve("topic create t --assignment 1,2,3");
+        fill("t", FOLLOWERS);
+        write("t", Acks.LEADER, 100);
+
+        varve("topic alter t --set min.insync.replicas=1");
+        await().atMost(RESUMES_WITHIN).until(() -> acknowledges("t"));
+        varve(TRIM.formatted("t"));
+        varve("topic alter t --set min.insync.replicas=3");
+
+        await().atMost(RESUMES_WITHIN).until(() -> acknowledges("t"));
+    }
+
     private void fillAndFree(Kind kind, List<Integer> full, String remedy) throws IOException {
         String topic = "t" + ++topics;
         varve(("topic create " + topic + " --assignment 1,2,3 " + kind.configs).strip());
@@ -195,9 +226,7 @@ class FullDiskRemediesIT {
 
     /** Writes enough to outweigh the eighth that a full node waits for, and then runs into the watermark with batches in flight. */
     private void fill(String topic, List<Integer> full) throws IOException {
-        try (Producer<byte[], byte[]> producer = client.producer().build()) {
-            send(producer, topic, 48).forEach(CompletableFuture::join);
-        }
+        write(topic, Acks.ALL, 48);
         await().atMost(RESUMES_WITHIN)
                 .until(() ->
                         Runs.varve(nodes.files(1).bootstrap(), "", "why", topic).exitCode() == 0);
@@ -212,6 +241,12 @@ class FullDiskRemediesIT {
             });
         }
         fillUp(full);
+    }
+
+    private void write(String topic, Acks acks, int mib) {
+        try (Producer<byte[], byte[]> producer = client.producer().acks(acks).build()) {
+            send(producer, topic, mib).forEach(CompletableFuture::join);
+        }
     }
 
     private List<CompletableFuture<?>> send(Producer<byte[], byte[]> producer, String topic, int mib) {

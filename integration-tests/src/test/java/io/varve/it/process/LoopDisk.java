@@ -5,10 +5,12 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -119,6 +121,20 @@ public final class LoopDisk implements AutoCloseable {
                     mountPoint + " has only " + freeBytes() + " bytes free, " + freeBytes + " are to be left");
         }
         Commands.run(List.of("fallocate", "-l", Long.toString(wanted), ballast().toString()));
+    }
+
+    /** Takes space until a write fails, as a runaway program would. */
+    public void fillCompletely() throws IOException {
+        fillUpTo(1 << 20);
+        try (OutputStream out = Files.newOutputStream(ballast(), StandardOpenOption.APPEND)) {
+            while (true) {
+                out.write(new byte[1024]);
+            }
+        } catch (IOException e) {
+            if (!String.valueOf(e.getMessage()).contains("No space left")) {
+                throw e;
+            }
+        }
     }
 
     /** Gives back what {@link #fillUpTo} took. */
