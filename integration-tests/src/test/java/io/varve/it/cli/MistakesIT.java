@@ -97,7 +97,7 @@ class MistakesIT {
                 USAGE,
                 "MESSAGE_TOO_LARGE",
                 "record 2 of " + file,
-                "10000");
+                "9.8 KiB");
     }
 
     @Test
