@@ -341,7 +341,7 @@ public final class RatisQuorum implements MetadataQuorum {
         connections.close();
         stateMachine.expectClose();
         try {
-            if (withSnapshot && stateMachine.snapshotImageIndex() < image().index()) {
+            if (withSnapshot && isSnapshotDue()) {
                 await(snapshot(), SNAPSHOT_MILLIS);
             }
             shutdown.run();
@@ -350,6 +350,11 @@ public final class RatisQuorum implements MetadataQuorum {
             LOG.warn("closing the metadata quorum failed", e);
         }
         listeners.close();
+    }
+
+    /** Without a file descriptor, Ratis would log an error and let the request time out, which delays the voter's restart. */
+    private boolean isSnapshotDue() {
+        return stateMachine.snapshotImageIndex() < image().index() && !DescriptorShortage.isPresent();
     }
 
     /** A plain close of the leader would cost the others an election timeout. */
@@ -470,7 +475,7 @@ public final class RatisQuorum implements MetadataQuorum {
 
         @Override
         public boolean snapshotDue() {
-            return stateMachine.snapshotImageIndex() < image().index();
+            return isSnapshotDue();
         }
 
         @Override
