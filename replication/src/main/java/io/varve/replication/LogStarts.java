@@ -48,7 +48,7 @@ public final class LogStarts {
                 transactions.aborted().abandonUpTo(offset);
             }
             if (!states.isEmpty()) { // A replay begins at the log start offset anyway.
-                log.writeProducerSnapshot(offset, states.encode());
+                log.writeStartSnapshot(offset, states.encode());
             }
         } finally {
             states.release();

@@ -26,6 +26,7 @@ import io.varve.storage.testkit.SimFs;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -64,7 +65,7 @@ class BoundedReplayTest {
     @ValueSource(booleans = {false, true})
     void shouldReplayNothingAfterAStop(boolean isIdempotent) throws LogException {
         try (ReplicaHouse house = house()) {
-            fill(house.lead(0, 1), isIdempotent);
+            fill(house, house.lead(0, 1), isIdempotent);
         }
 
         assertThat(ProducerReplay.of(open(), owner, 0, true).bytes()).isLessThan(isIdempotent ? 1 : INTERVAL);
@@ -75,7 +76,7 @@ class BoundedReplayTest {
     void shouldReplayOneIntervalAfterAKillOrATruncation(boolean isIdempotent) throws LogException {
         ReplicaHouse house = house();
         Partition partition = house.lead(0, 1);
-        fill(partition, isIdempotent);
+        fill(house, partition, isIdempotent);
         get(partition.addMissingSnapshot(BATCHES)); // It waits for the pending snapshots.
         house.kill();
         PartitionLog log = open();
@@ -89,7 +90,7 @@ class BoundedReplayTest {
     @Test
     void shouldReplayOneIntervalForATrimAndDeleteTheSnapshotsBelowIt() throws LogException {
         try (ReplicaHouse house = house()) {
-            fill(house.lead(0, 1), true);
+            fill(house, house.lead(0, 1), true);
         }
         PartitionLog log = open();
         assertThat(longestReplay(log)).isLessThanOrEqualTo(INTERVAL + BATCH_BYTES);
@@ -100,16 +101,31 @@ class BoundedReplayTest {
     }
 
     @Test
+    void shouldTrimALogOfOneSegmentWithoutAFreeByte() throws LogException { // H15
+        PartitionLog log = withoutSnapshots(3, i -> batch(true, i));
+        directory.checkpoint();
+        files.setCapacityBytes(files.usedBytes());
+
+        trim(log, 3);
+
+        assertThat(log.sizeBytes()).isZero();
+    }
+
+    @Test
     void shouldTrimByWayOfAnExistingSnapshotWhenNoNewOneFits() { // H15
         try (ReplicaHouse house = house()) {
             Partition partition = house.lead(0, 1);
-            fill(partition, true);
-            get(partition.addMissingSnapshot(BATCHES)); // It waits for the pending snapshots.
+            for (long id = 1_000; id < 4_000; id++) { // Their state is too large for the ballast.
+                get(append(partition, TestBatches.idempotent(id, 0, 0, 1)));
+            }
+            fill(house, partition, true);
+            long end = house.log(partition).writtenEndOffset();
+            get(partition.addMissingSnapshot(end)); // It waits for the pending snapshots.
             files.setCapacityBytes(files.usedBytes());
 
             await().until(() -> {
-                get(partition.trim(BATCHES - 1));
-                return house.log(partition).logStartOffset() == BATCHES - 1;
+                get(partition.trim(end - 1));
+                return house.log(partition).logStartOffset() == end - 1;
             });
 
             assertThat(get(append(partition, batch(true, BATCHES)))).isInstanceOf(AppendResult.Appended.class);
@@ -251,9 +267,15 @@ class BoundedReplayTest {
         return new ReplicaHouse(files, 1 << 20, SETTINGS, LoopClock.SYSTEM);
     }
 
-    private static void fill(Partition partition, boolean isIdempotent) {
+    /** A snapshot is taken at the end of a turn, so each batch gets a turn of its own. */
+    private static void fill(ReplicaHouse house, Partition partition, boolean isIdempotent) {
         for (int i = 0; i < BATCHES; i++) {
             assertThat(get(append(partition, batch(isIdempotent, i)))).isInstanceOf(AppendResult.Appended.class);
+            await().pollInSameThread()
+                    .pollDelay(Duration.ZERO)
+                    .pollInterval(Duration.ofMillis(1))
+                    .until(() ->
+                            house.endOffsetOfLastTurn == house.log(partition).stagedEndOffset());
         }
     }
 

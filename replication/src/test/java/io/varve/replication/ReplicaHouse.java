@@ -60,6 +60,7 @@ final class ReplicaHouse implements AutoCloseable {
     private final DataDirectory directory;
     private volatile Executor ioGate = io; // volatile: set by the test, read by loops
     volatile Executor backlogGate = cold; // volatile: set by the test, read by loops
+    volatile long endOffsetOfLastTurn; // volatile: set by the loop, read by the test
 
     ReplicaHouse(long tailCacheBytes) {
         this(new SimFs(1), tailCacheBytes, LogSettings.DEFAULT.withSegmentSizeBytes(64 << 10), LoopClock.SYSTEM);
@@ -114,7 +115,12 @@ final class ReplicaHouse implements AutoCloseable {
                     },
                     node,
                     new AnswersOnly(),
-                    ReplicaProbe.NONE,
+                    new ReplicaProbe() {
+                        @Override
+                        public void turnEnded(Partition partition) {
+                            endOffsetOfLastTurn = partition.logEndOffset();
+                        }
+                    },
                     new BacklogReads(task -> backlogGate.execute(task), pace, ReadCache.NONE));
             Partition partition = Partition.open(
                     "t-" + number,

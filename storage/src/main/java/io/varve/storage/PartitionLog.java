@@ -230,6 +230,9 @@ public interface PartitionLog {
      */
     void writeProducerSnapshot(long endOffset, ByteBuffer state) throws LogException;
 
+    /** Writes the snapshot without which the log start offset cannot advance to {@code offset}. A small one may use the ballast (H15). */
+    void writeStartSnapshot(long offset, ByteBuffer state) throws LogException;
+
     /**
      * Returns the first committed offset above {@code fromOffset} that lacks a producer snapshot: it lies one
      * {@link LogSettings#snapshotIntervalBytes interval} into a gap of more than two (H19). It reads only indexes.

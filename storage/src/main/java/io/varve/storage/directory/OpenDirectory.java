@@ -241,6 +241,11 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     }
 
     @Override
+    public boolean releaseBallastIfFull(IOException failure) throws IOException {
+        return checkpoints.releaseBallastIfFull(failure);
+    }
+
+    @Override
     public long freeBytes() throws LogException {
         try {
             return files.freeBytes(path);

@@ -39,6 +39,9 @@ public interface LogHome {
     /** Durably writes the checkpoints of all logs. */
     void checkpoint() throws LogException;
 
+    /** Deletes the ballast file if {@code failure} is a full disk. Returns whether it did, in which case the caller should retry. */
+    boolean releaseBallastIfFull(IOException failure) throws IOException;
+
     /**
      * Returns whether a flush failed before this directory was opened, possibly with the same page cache. The kernel may then treat pages
      * as clean that never reached the disk, and they must be written again before a flush makes them durable.

@@ -2,6 +2,7 @@
 package io.varve.storage.segment;
 
 import io.varve.storage.Damage;
+import io.varve.storage.LogException;
 import io.varve.storage.ProducerSnapshot;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.SmallFile;
@@ -28,6 +29,8 @@ import org.slf4j.LoggerFactory;
 final class ProducerSnapshots {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerSnapshots.class);
     private static final long MAGIC = 0x5652_5650_524f_4431L; // VRVPROD1
+    /** A larger snapshot could leave too little of the ballast for the checkpoint that follows it. */
+    private static final int BALLAST_SHARE_BYTES = 64 << 10;
 
     static final String IRREPLACEABLE = "the batches needed to rebuild it have been deleted";
 
@@ -82,6 +85,22 @@ final class ProducerSnapshots {
         }
         SmallFile.replaceOrDiscard(files, path(endOffset), MAGIC, bytes);
         deleteOld(endOffset);
+    }
+
+    void write(long endOffset, ByteBuffer bytes, boolean isForStart) throws LogException {
+        try {
+            try {
+                write(endOffset, bytes);
+            } catch (IOException e) {
+                // H15: in a log of one segment, no move to an existing snapshot frees the space for a new one.
+                if (!isForStart || bytes.remaining() > BALLAST_SHARE_BYTES || !state.home.releaseBallastIfFull(e)) {
+                    throw e;
+                }
+                write(endOffset, bytes);
+            }
+        } catch (IOException e) {
+            throw LogException.of("log " + state.id + ": writing producer snapshot " + endOffset, e);
+        }
     }
 
     /**

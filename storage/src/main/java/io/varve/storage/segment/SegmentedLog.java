@@ -315,11 +315,12 @@ public final class SegmentedLog implements PartitionLog {
 
     @Override
     public void writeProducerSnapshot(long endOffset, ByteBuffer bytes) throws LogException {
-        try {
-            producers.write(endOffset, bytes);
-        } catch (IOException e) {
-            throw LogException.of("log " + state.id + ": writing producer snapshot " + endOffset, e);
-        }
+        producers.write(endOffset, bytes, false);
+    }
+
+    @Override
+    public void writeStartSnapshot(long offset, ByteBuffer bytes) throws LogException {
+        producers.write(offset, bytes, true);
     }
 
     @Override
