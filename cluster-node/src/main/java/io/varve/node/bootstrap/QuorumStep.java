@@ -285,7 +285,7 @@ final class QuorumStep implements NodeStep {
     }
 
     /** Restarts a voter after a transient failure or an apparent removal. The restart checks a removal before the node gives up its vote. */
-    private void leave(RatisQuorum voter) {
+    private void leave(RatisQuorum voter, Kind why) {
         LocalVoter leaving = own;
         if (mustStop() || leaving == null || !leaving.quorum().equals(Optional.of(voter))) {
             return;
@@ -294,7 +294,9 @@ final class QuorumStep implements NodeStep {
         leaving.stop();
         own = null;
         try {
-            beginAfter(voter);
+            // P50: the node may exit before Ratis has closed its connections, so a lost vote is given up without that
+            // wait.
+            beginWhen(why == Kind.NO_VOTE ? () -> true : voter::hasEnded);
         } catch (StartFailure | IOException | RuntimeException e) {
             if (!mustStop()) {
                 onFatal.accept(e);
@@ -304,11 +306,11 @@ final class QuorumStep implements NodeStep {
         }
     }
 
-    /** Starts the next voter once the previous one has left the directory, and keeps trying while file descriptors are short. */
-    private void beginAfter(RatisQuorum previous) throws StartFailure, InterruptedException, IOException {
-        while (!mustStop()) {
+    /** Starts the next voter once the directory is free, and keeps trying while file descriptors are short. */
+    private void beginWhen(BooleanSupplier isDirectoryFree) throws StartFailure, InterruptedException, IOException {
+        do { // A node that is stopping must still give up a lost vote.
             try {
-                if (previous.hasEnded() && !DescriptorShortage.isPresent()) {
+                if (isDirectoryFree.getAsBoolean() && !DescriptorShortage.isPresent()) {
                     begin();
                     return;
                 }
@@ -322,7 +324,7 @@ final class QuorumStep implements NodeStep {
                 own = null;
                 Thread.sleep(POLL.toMillis());
             }
-        }
+        } while (!mustStop());
     }
 
     private final class Watch implements QuorumListener {
@@ -350,7 +352,7 @@ final class QuorumStep implements NodeStep {
         public void onFatal(Throwable cause) {
             if (cause instanceof RaftStartException reported
                     && (reported.kind() == Kind.NO_VOTE || reported.kind() == Kind.TRANSIENT)) {
-                runOnVoterThread(() -> leave(voter));
+                runOnVoterThread(() -> leave(voter, reported.kind()));
             } else {
                 onFatal.accept(cause);
             }
@@ -392,7 +394,7 @@ final class QuorumStep implements NodeStep {
                             > Generations.of(voter.voters().index()))
                     .ifPresent(voter -> {
                         known().learn(newest);
-                        leave(voter);
+                        leave(voter, Kind.NO_VOTE);
                         persist(newest);
                     });
         });
