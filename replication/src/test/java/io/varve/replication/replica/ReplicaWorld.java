@@ -211,7 +211,10 @@ final class ReplicaWorld {
     /** Delivers all there is, in a fixed order, until nothing is left. */
     void settle() {
         boolean busy = true;
-        while (busy) {
+        for (int round = 0; busy; round++) {
+            if (round == 100_000) {
+                throw new AssertionError("the replicas keep exchanging messages, although no time passes");
+            }
             busy = false;
             for (Deque<Runnable> stream : List.copyOf(streams.values())) {
                 busy |= runOne(stream);
