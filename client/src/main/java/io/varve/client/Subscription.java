@@ -1,15 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client;
 
+import io.varve.client.internal.ClientContext;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 
 /**
  * A running consumer that passes records to a {@link RecordListener}. Start one with
  * {@link ConsumerBuilder#listen(String, RecordListener, Listen)}. Each record is processed at least once, because an
  * offset is committed only after all earlier records of its partition have been processed. A worker of a queue is a
  * subscription too; {@link QueueConsumerBuilder#listen(java.util.Collection, DeliveryHandler)} says how it differs.
- * <i>Thread-safe.</i>
+ *
+ * <p>Its threads are daemon threads, which do not keep the JVM alive. A program that has nothing else to do must call
+ * {@link #await}. <i>Thread-safe.</i>
  */
 public interface Subscription extends AutoCloseable {
     /**
@@ -37,6 +42,26 @@ public interface Subscription extends AutoCloseable {
      * with the failure that ended it.
      */
     CompletableFuture<Void> ended();
+
+    /**
+     * Blocks until the subscription has ended. It returns after {@link #close}, and otherwise throws the failure that
+     * ended the subscription. The listener must not call this method, because it would wait for itself.
+     *
+     * @throws CompletionException if the failure is a checked exception, which is its cause
+     * @throws io.varve.client.errors.InterruptException if the thread is interrupted; the subscription continues
+     */
+    default void await() {
+        try {
+            ended().get();
+        } catch (InterruptedException e) {
+            throw ClientContext.interrupted("waiting for the end of a subscription");
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof Error error) {
+                throw error;
+            }
+            throw e.getCause() instanceof RuntimeException failure ? failure : new CompletionException(e.getCause());
+        }
+    }
 
     /**
      * Ends the subscription. It waits up to 10 seconds for listener calls in progress, commits the processed records

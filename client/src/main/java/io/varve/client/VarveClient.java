@@ -29,8 +29,8 @@ public final class VarveClient implements AutoCloseable {
     private final ClientContext context;
     private final Admin admin;
 
-    private VarveClient(ClientSettings settings) {
-        this.context = new ClientContext(settings);
+    private VarveClient(ClientSettings settings, @Nullable Tracing tracing) {
+        this.context = new ClientContext(settings, tracing);
         this.admin = new GrpcAdmin(context);
     }
 
@@ -81,6 +81,27 @@ public final class VarveClient implements AutoCloseable {
     }
 
     /**
+     * Continues the trace of a record that the application has polled or received itself. Subscriptions do this for
+     * their records. Without {@link Builder#tracing}, the method has no effect.
+     *
+     * <pre>{@code
+     * try (var span = client.traceProcessing("billing", record)) {
+     *     bill(record);
+     * }
+     * }</pre>
+     *
+     * @param group the consumer group or queue, or empty if there is none
+     * @return a span that is this thread's current span until it is closed
+     */
+    public Tracing.ProcessSpan traceProcessing(String group, ConsumerRecord<?, ?> record) {
+        return context.spans().process(group, record);
+    }
+
+    ClientContext context() {
+        return context;
+    }
+
+    /**
      * Closes the producers, consumers and subscriptions of this client, and then its connections and threads. Closing a
      * closed client has no effect.
      */
@@ -97,6 +118,7 @@ public final class VarveClient implements AutoCloseable {
         private Duration requestTimeout = Duration.ofSeconds(10);
         private @Nullable Tls tls;
         private @Nullable Credentials credentials;
+        private @Nullable Tracing tracing;
 
         private Builder() {}
 
@@ -159,6 +181,15 @@ public final class VarveClient implements AutoCloseable {
         }
 
         /**
+         * Traces every send, and every call of a listener, queue handler or transformer. Records then carry the trace
+         * context in their headers. By default nothing is traced. See {@link OpenTelemetryTracing}.
+         */
+        public Builder tracing(Tracing value) {
+            tracing = value;
+            return this;
+        }
+
+        /**
          * Creates the client. This method does not block or contact the cluster.
          *
          * @throws io.varve.client.errors.UnsupportedVersionException if gRPC, Netty or protobuf on the class path is
@@ -173,7 +204,7 @@ public final class VarveClient implements AutoCloseable {
                         "credentials require TLS, because an unencrypted session could be hijacked: set tls(...) and"
                                 + " connect to a TLS listener");
             }
-            return new VarveClient(new ClientSettings(
+            ClientSettings settings = new ClientSettings(
                     bootstrap,
                     clientId,
                     rack,
@@ -181,7 +212,8 @@ public final class VarveClient implements AutoCloseable {
                     new ClientSettings.Access(
                             tls == null ? null : tls.trust(),
                             tls != null && tls.reloads(),
-                            credentials == null ? null : credentials.login())));
+                            credentials == null ? null : credentials.login()));
+            return new VarveClient(settings, tracing);
         }
     }
 }

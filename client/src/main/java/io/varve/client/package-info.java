@@ -4,8 +4,9 @@
  * {@link io.varve.client.VarveClient}.
  *
  * <p>The public API consists of this package and {@link io.varve.client.errors}. The {@code internal} packages may
- * change in any release. Only deprecated methods expose gRPC, protobuf or Netty types. Parameters and return values are
- * non-null unless they are annotated {@code Nullable}.
+ * change in any release. Only deprecated methods expose gRPC, protobuf or Netty types. Only
+ * {@link io.varve.client.OpenTelemetryTracing} and {@link io.varve.client.VarveClientMetrics} expose the optional
+ * libraries that they adapt. Parameters and return values are non-null unless they are annotated {@code Nullable}.
  */
 @NullMarked
 package io.varve.client;

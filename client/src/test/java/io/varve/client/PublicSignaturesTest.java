@@ -27,11 +27,15 @@ class PublicSignaturesTest {
     private static final Pattern QUALIFIED_NAME = Pattern.compile("\\w+(?:[.][\\w$]+)+");
     private static final Pattern ALLOWED_TYPES = Pattern.compile("java[.].+|io[.]varve[.]client[.](errors[.])?[A-Z].+");
 
+    /** Only an application that has the optional library loads its adapter. */
+    private static final List<Class<?>> ADAPTERS = List.of(OpenTelemetryTracing.class, VarveClientMetrics.class);
+
     @Test
     void shouldShowNoTypesButJavasAndItsOwnExceptInDeprecatedMethods() throws Exception {
         List<Class<?>> types = publicTypes();
         assertThat(types).contains(AdminCluster.class, PartitionDescription.Offsets.class, TimeoutException.class);
         List<String> offenders = types.stream()
+                .filter(type -> !ADAPTERS.contains(type))
                 .flatMap(PublicSignaturesTest::signatures)
                 .filter(signature -> QUALIFIED_NAME
                         .matcher(signature)

@@ -2,6 +2,7 @@
 package io.varve.client.internal;
 
 import io.varve.client.ErrorCode;
+import io.varve.client.Tracing;
 import io.varve.client.VarveException;
 import io.varve.client.errors.InterruptException;
 import java.util.Map;
@@ -16,6 +17,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** The connections, metadata and threads that a client's producers, consumers and admin client share. <i>Thread-safe.</i> */
 public final class ClientContext implements AutoCloseable {
@@ -24,14 +26,16 @@ public final class ClientContext implements AutoCloseable {
     private final Timer timer;
     private final Cluster cluster;
     private final ThreadPoolExecutor callbacks;
+    private final Spans spans;
+    private final Components components = new Components();
     private final Set<AutoCloseable> open = ConcurrentHashMap.newKeySet();
     private final Map<String, Integer> groupCoordinators = new ConcurrentHashMap<>();
     private final AtomicInteger numbers = new AtomicInteger();
     private volatile boolean closed;
 
-    public ClientContext(ClientSettings settings) {
+    public ClientContext(ClientSettings settings, @Nullable Tracing tracing) {
         this.settings = settings;
-
+        this.spans = new Spans(settings.clientId(), tracing);
         this.timer = new Timer("varve-" + settings.clientId() + "-timer");
         Routes routes = new Routes();
         this.connections = new Connections(settings, routes, timer);
@@ -64,6 +68,14 @@ public final class ClientContext implements AutoCloseable {
         return cluster;
     }
 
+    public Spans spans() {
+        return spans;
+    }
+
+    public Components components() {
+        return components;
+    }
+
     /** Remembers where an open consumer has found its group's coordinator, for offsets in transactions; 0 forgets it. */
     public void noteGroupCoordinator(String group, int node) {
         groupCoordinators.compute(group, (id, before) -> node == 0 ? null : node);
@@ -86,12 +98,24 @@ public final class ClientContext implements AutoCloseable {
 
     /** Registers a component that is to be closed with the client. */
     public void opened(AutoCloseable part) {
+        opened(part, "");
+    }
+
+    /** Registers a component that reads for a consumer group or a queue. */
+    public void opened(AutoCloseable part, String group) {
         throwIfClosed();
         open.add(part);
+        components.opened(part, group);
+    }
+
+    /** Leaves the closing of a component to the subscription that owns it. */
+    public void disown(AutoCloseable part) {
+        open.remove(part);
     }
 
     public void closed(AutoCloseable part) {
         open.remove(part);
+        components.closed(part);
     }
 
     public void throwIfClosed() {
@@ -163,6 +187,7 @@ public final class ClientContext implements AutoCloseable {
                         "could not close a producer, consumer or subscription of the client", e);
             }
         }
+        components.close();
         cluster.close();
         connections.close();
         timer.close();

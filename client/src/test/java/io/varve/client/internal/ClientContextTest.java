@@ -11,12 +11,14 @@ import org.junit.jupiter.api.Test;
 class ClientContextTest {
     @Test
     void shouldCompleteAFutureWhoseAnswerArrivesAfterTheClientWasClosed() {
-        ClientContext context = new ClientContext(new ClientSettings(
-                List.of(new NodeAddress("localhost", 1)),
-                "test",
-                "",
-                Duration.ofSeconds(1),
-                new ClientSettings.Access(null, false, null)));
+        ClientContext context = new ClientContext(
+                new ClientSettings(
+                        List.of(new NodeAddress("localhost", 1)),
+                        "test",
+                        "",
+                        Duration.ofSeconds(1),
+                        new ClientSettings.Access(null, false, null)),
+                null);
         CompletableFuture<String> answer = new CompletableFuture<>();
         CompletableFuture<String> result = context.toUser(answer);
 

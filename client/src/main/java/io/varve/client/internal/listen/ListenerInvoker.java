@@ -7,10 +7,12 @@ import io.varve.client.RecordListener;
 import io.varve.client.Retry;
 import io.varve.client.Serde;
 import io.varve.client.SubscriptionStats;
+import io.varve.client.Tracing;
 import io.varve.client.errors.SchemaRegistryUnavailableException;
 import io.varve.client.errors.SerializationException;
 import io.varve.client.internal.Backoff;
 import io.varve.client.internal.Errors;
+import io.varve.client.internal.Spans;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -52,6 +54,11 @@ public final class ListenerInvoker<K, V> {
 
         /** Reports a failure that ends the subscription. */
         void failed(Throwable failure);
+
+        /** Starts the span of an attempt. */
+        default Tracing.ProcessSpan trace(ConsumerRecord<?, ?> record) {
+            return Spans.NONE;
+        }
     }
 
     /** @param deadLetters null if there is no dead-letter topic */
@@ -100,9 +107,16 @@ public final class ListenerInvoker<K, V> {
             return pause;
         }
 
+        /** The span includes the write of a dead letter, which thereby continues the trace of the last attempt. */
         private long handle() {
+            try (Tracing.ProcessSpan span = owner.trace(record)) {
+                return handle(span);
+            }
+        }
+
+        private long handle(Tracing.ProcessSpan span) {
             try {
-                ConsumerRecord<K, V> decoded = decoded();
+                ConsumerRecord<K, V> decoded = decoded(span);
                 if (decoded == null) {
                     return REGISTRY_PAUSE_NANOS;
                 }
@@ -111,6 +125,7 @@ public final class ListenerInvoker<K, V> {
                 progress.done(record.offset());
                 return FINISHED;
             } catch (Throwable e) { // The retry policy also applies to an Error from the listener.
+                span.failed(e);
                 attempts++;
                 if (attempts <= retry.times() && !(e instanceof SerializationException)) {
                     retries.increment();
@@ -164,7 +179,7 @@ public final class ListenerInvoker<K, V> {
         }
 
         /** Returns null while the schema registry is unavailable, which does not count as an attempt. */
-        private @Nullable ConsumerRecord<K, V> decoded() {
+        private @Nullable ConsumerRecord<K, V> decoded(Tracing.ProcessSpan span) {
             byte[] key = record.key();
             byte[] value = record.value();
             try {
@@ -179,6 +194,7 @@ public final class ListenerInvoker<K, V> {
                         record.headers());
             } catch (SchemaRegistryUnavailableException e) {
                 log.warn("the record at {} waits for the schema registry: {}", location(), e.getMessage());
+                span.failed(e);
                 return null;
             } catch (RuntimeException e) {
                 throw new SerializationException(Errors.local(

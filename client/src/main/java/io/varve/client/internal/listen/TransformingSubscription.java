@@ -11,6 +11,7 @@ import io.varve.client.Outcome;
 import io.varve.client.Producer;
 import io.varve.client.SubscriptionStats;
 import io.varve.client.TopicPartition;
+import io.varve.client.Tracing;
 import io.varve.client.Transaction;
 import io.varve.client.Transformer;
 import io.varve.client.VarveException;
@@ -107,9 +108,9 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
         // It is not one of the client's own threads, on which a send would not wait for buffer memory.
         this.thread = new Thread(this::run, context.threadName("transformer"));
         thread.setDaemon(true);
-        context.opened(this);
-        context.closed(consumer);
-        context.closed(producer);
+        context.opened(this, group);
+        context.disown(consumer);
+        context.disown(producer);
         thread.start();
     }
 
@@ -194,7 +195,7 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
                 if (singleRecords > 0) {
                     transformAlone(record, open);
                 } else {
-                    transformer.transform(record, open::send);
+                    callTransformer(record, open);
                 }
                 uncommitted.incrementAndGet();
             }
@@ -203,9 +204,21 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
         return true;
     }
 
+    private void callTransformer(ConsumerRecord<K, V> record, Transaction<OK, OV> open) throws Exception {
+        Tracing.ProcessSpan span = context.spans().process(group, record);
+        try {
+            transformer.transform(record, open::send);
+        } catch (Throwable e) {
+            span.failed(e);
+            throw e;
+        } finally {
+            span.close();
+        }
+    }
+
     private void transformAlone(ConsumerRecord<K, V> record, Transaction<OK, OV> open) throws Exception {
         long startNanos = System.nanoTime();
-        transformer.transform(record, open::send);
+        callTransformer(record, open);
         commitAtNanos = System.nanoTime();
         long tookNanos = commitAtNanos - startNanos;
         if (tookNanos >= timeoutNanos / 10 * 9) { // The commit needs the rest.

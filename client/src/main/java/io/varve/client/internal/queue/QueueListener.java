@@ -7,6 +7,7 @@ import io.varve.client.Outcome;
 import io.varve.client.Serde;
 import io.varve.client.Subscription;
 import io.varve.client.SubscriptionStats;
+import io.varve.client.Tracing;
 import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.Daemons;
 import io.varve.client.internal.InternalErrors;
@@ -31,6 +32,7 @@ public final class QueueListener<K, V> implements Subscription {
     private static final long HANDLERS_END_NANOS = 10_000_000_000L;
 
     private final ClientContext context;
+    private final String queue;
     private final Serde<K> keySerde;
     private final Serde<V> valueSerde;
     private final DeliveryHandler<K, V> handler;
@@ -52,6 +54,7 @@ public final class QueueListener<K, V> implements Subscription {
             Serde<V> valueSerde,
             DeliveryHandler<K, V> handler) {
         this.context = context;
+        this.queue = settings.queue();
         this.keySerde = keySerde;
         this.valueSerde = valueSerde;
         this.handler = handler;
@@ -62,7 +65,7 @@ public final class QueueListener<K, V> implements Subscription {
         for (int i = 0; i < settings.concurrency(); i++) {
             threads.add(factory.newThread(this::work));
         }
-        context.opened(this);
+        context.opened(this, queue);
         worker.start();
         threads.forEach(Thread::start);
     }
@@ -84,7 +87,7 @@ public final class QueueListener<K, V> implements Subscription {
         QueueDelivery<K, V> delivery = null;
         try {
             delivery = new QueueDelivery<>(worker, job, GrantedBatches.decode(job, keySerde, valueSerde));
-            handler.onDelivery(delivery);
+            callHandler(delivery);
             return new Result(job, delivery, null, "");
         } catch (GrantedBatches.UnreadableException e) {
             return new Result(job, null, e, "");
@@ -93,6 +96,18 @@ public final class QueueListener<K, V> implements Subscription {
         } finally {
             // An interrupt was meant for this record's handler.
             Thread.interrupted();
+        }
+    }
+
+    private void callHandler(QueueDelivery<K, V> delivery) throws Exception {
+        Tracing.ProcessSpan span = context.spans().process(queue, delivery.record());
+        try {
+            handler.onDelivery(delivery);
+        } catch (Throwable e) {
+            span.failed(e);
+            throw e;
+        } finally {
+            span.close();
         }
     }
 

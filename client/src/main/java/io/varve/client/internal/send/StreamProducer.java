@@ -4,6 +4,7 @@ package io.varve.client.internal.send;
 import io.varve.client.Acks;
 import io.varve.client.ConditionalAppend;
 import io.varve.client.ErrorCode;
+import io.varve.client.Header;
 import io.varve.client.Outcome;
 import io.varve.client.PartitionInfo;
 import io.varve.client.Producer;
@@ -12,6 +13,7 @@ import io.varve.client.ProducerRecord;
 import io.varve.client.RecordMetadata;
 import io.varve.client.SendCallback;
 import io.varve.client.Serde;
+import io.varve.client.Tracing;
 import io.varve.client.Transaction;
 import io.varve.client.VarveException;
 import io.varve.client.errors.SerializationException;
@@ -35,6 +37,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** {@link Producer} over Produce streams. <i>Thread-safe.</i> */
@@ -140,19 +143,23 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
             throw new IllegalStateException(
                     "a conditional append requires an idempotent producer with acks=all and without a transactional id");
         }
+        List<ProducerRecord<K, V>> records = append.records();
+        TracedAppend traced = new TracedAppend(context.spans(), records);
         try {
             requireConditions();
             ConditionalBatch batch = new ConditionalBatch(
                     append.expectedOffset(),
-                    append.records().stream().map(this::serialize).toList());
-            VarveException error = buffers(append.records().get(0).topic()).add(batch);
+                    IntStream.range(0, records.size())
+                            .mapToObj(i -> serialize(records.get(i), traced.headers(i)))
+                            .toList());
+            VarveException error = buffers(records.get(0).topic()).add(batch);
             if (error != null) {
                 throw error;
             }
-            return batch.result;
+            return traced.endWith(batch.result);
         } catch (VarveException e) {
-            counts.recordsFailed.add(append.records().size());
-            return CompletableFuture.failedFuture(e);
+            counts.recordsFailed.add(records.size());
+            return traced.endWith(CompletableFuture.failedFuture(e));
         }
     }
 
@@ -189,7 +196,7 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
         conditionsSupported = true;
     }
 
-    private ConditionalBatch.Item serialize(ProducerRecord<K, V> record) {
+    private ConditionalBatch.Item serialize(ProducerRecord<K, V> record, List<Header> headers) {
         try {
             K key = record.key();
             V value = record.value();
@@ -198,7 +205,7 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
                     timestampMs(record),
                     TopicBuffers.copy(key == null ? null : keySerde.serialize(record.topic(), key)),
                     TopicBuffers.copy(value == null ? null : valueSerde.serialize(record.topic(), value)),
-                    record.headers());
+                    headers);
         } catch (RuntimeException e) {
             throw notSerialized(record.topic(), e);
         }
@@ -225,6 +232,25 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
 
     private @Nullable VarveException buffer(ProducerRecord<K, V> record, Object waiter, boolean hurry) {
         requireOpen();
+        Tracing.SendSpan span = context.spans().send(record);
+        if (span == null) {
+            return buffer(record, record.headers(), waiter, hurry);
+        }
+        TracedSend traced = new TracedSend(context.spans(), span, waiter);
+        try {
+            VarveException error = buffer(record, span.headers(), traced, hurry);
+            if (error != null) {
+                traced.refused(error);
+            }
+            return error;
+        } catch (RuntimeException | Error e) {
+            traced.refused(e);
+            throw e;
+        }
+    }
+
+    private @Nullable VarveException buffer(
+            ProducerRecord<K, V> record, List<Header> headers, Object waiter, boolean hurry) {
         String topic = record.topic();
         byte[] key;
         byte[] value;
@@ -236,8 +262,8 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
         } catch (RuntimeException e) {
             return notSerialized(topic, e);
         }
-        VarveException error = buffers(topic)
-                .add(record.partition(), timestampMs(record), key, value, record.headers(), waiter, hurry);
+        VarveException error =
+                buffers(topic).add(record.partition(), timestampMs(record), key, value, headers, waiter, hurry);
         if (error != null) {
             counts.recordsFailed.increment();
         }
