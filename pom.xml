@@ -61,6 +61,7 @@
     <netty.version>4.2.21.Final</netty.version>
     <ratis.version>3.3.0</ratis.version>
     <micrometer.version>1.17.2</micrometer.version>
+    <opentelemetry.version>1.68.0</opentelemetry.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.10</logback.version>
     <jackson.version>2.23.1</jackson.version>
@@ -96,6 +97,7 @@
     <java-diff-utils.version>4.18</java-diff-utils.version>
     <archunit.version>1.5.0</archunit.version>
     <kafka.version>4.3.2</kafka.version>
+    <opentelemetry-instrumentation.version>2.34.0-alpha</opentelemetry-instrumentation.version>
     <yammer-metrics.version>2.2.0</yammer-metrics.version>
     <hivemq.version>1.4.2</hivemq.version>
     <paho.version>1.2.5</paho.version>

@@ -384,6 +384,8 @@ class ArchitectureTest {
         check(noClasses()
                 .that()
                 .resideOutsideOfPackages("io.varve.cli..", "io.varve.node", "io.varve.simulation.run")
+                .and() // It warns from a shutdown hook, when logging may have stopped.
+                .doNotHaveFullyQualifiedName("io.varve.client.internal.ExitWarning")
                 .should()
                 .accessField(System.class, "out")
                 .orShould()
