@@ -72,7 +72,7 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
         this.rebalances = group == null
                 ? null
                 : new Rebalances(context, settings, group, cursors, subscriptions::discard, subscriptions::wake);
-        context.opened(this);
+        context.opened(this, group == null ? "" : group.id());
     }
 
     @Override

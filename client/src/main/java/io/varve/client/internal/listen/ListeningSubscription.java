@@ -12,6 +12,7 @@ import io.varve.client.Serde;
 import io.varve.client.Subscription;
 import io.varve.client.SubscriptionStats;
 import io.varve.client.TopicPartition;
+import io.varve.client.Tracing;
 import io.varve.client.VarveException;
 import io.varve.client.errors.WakeupException;
 import io.varve.client.internal.ClientContext;
@@ -125,13 +126,13 @@ public final class ListeningSubscription extends PollingSubscription implements 
                 new ThreadPoolExecutor.DiscardPolicy());
         this.lanes = new Lanes(workers, context.timer());
         this.thread = Daemons.named(name).newThread(this::run);
-        context.opened(this);
+        context.opened(this, group);
         thread.start();
     }
 
     /** Unregisters a resource from the client, so that only this subscription closes it. */
     private <T extends AutoCloseable> T part(T part) {
-        context.closed(part);
+        context.disown(part);
         return part;
     }
 
@@ -321,6 +322,11 @@ public final class ListeningSubscription extends PollingSubscription implements 
             closing = true;
             consumer.wakeup();
         }
+    }
+
+    @Override
+    public Tracing.ProcessSpan trace(ConsumerRecord<?, ?> record) {
+        return context.spans().process(group, record);
     }
 
     @Override
