@@ -2,13 +2,17 @@
 package io.varve.broker.diagnostics;
 
 import io.varve.broker.error.BrokerException;
+import io.varve.group.EvictionText;
+import io.varve.group.StreamMembers;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.ClusterProblem;
+import io.varve.proto.v1.EvictionCause;
 import io.varve.proto.v1.ExplainResponse;
 import io.varve.proto.v1.GroupDescription;
 import io.varve.proto.v1.GroupMember;
 import io.varve.proto.v1.GroupOffset;
 import io.varve.proto.v1.GroupState;
+import io.varve.proto.v1.MemberEviction;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -68,7 +72,10 @@ final class GroupExplanations {
                     "GROUP_WITHOUT_MEMBERS",
                     name + " has no members and a lag of " + lag + " records",
                     oldestMs,
-                    "start its consumers"));
+                    wasTooSlow(group.getLastEviction())
+                            ? "its consumers may still be running, but were too slow: "
+                                    + EvictionText.remedy(group.getLastEviction())
+                            : "start its consumers"));
         }
         group.getOffsetsList().stream()
                 .filter(GroupOffset::hasError)
@@ -83,8 +90,22 @@ final class GroupExplanations {
         return problems;
     }
 
+    private static boolean wasTooSlow(MemberEviction eviction) {
+        return eviction.getCount() > 0 && eviction.getCause() != EvictionCause.EVICTION_CAUSE_SESSION_TIMEOUT;
+    }
+
     private static List<ClusterProblem> notices(String name, GroupDescription group) {
         List<ClusterProblem> notices = new ArrayList<>();
+        if (group.hasLastEviction()) {
+            MemberEviction eviction = group.getLastEviction();
+            notices.add(problem(
+                    group,
+                    "MEMBER_EVICTED",
+                    EvictionText.message(group.getGroup(), eviction)
+                            + (eviction.getCount() > 1 ? " (the latest of " + eviction.getCount() + " evictions)" : ""),
+                    eviction.getAgeMs(),
+                    EvictionText.remedy(eviction)));
+        }
         if (group.getState() == GroupState.GROUP_STATE_RECONCILING) {
             group.getMembersList().stream()
                     .filter(member -> !new HashSet<>(member.getTargetList()).containsAll(member.getAssignedList()))
@@ -95,8 +116,7 @@ final class GroupExplanations {
                             name + " is waiting for " + label(member)
                                     + " to release partitions that are assigned to other members",
                             UNKNOWN,
-                            "wait for the member to commit its offsets and release them; otherwise it loses them"
-                                    + " when its session expires")));
+                            releaseAdvice(member))));
         }
         long idle = group.getMembersList().stream()
                 .filter(member -> member.getAssignedCount() == 0 && member.getTargetCount() == 0)
@@ -113,8 +133,16 @@ final class GroupExplanations {
         return notices;
     }
 
+    private static String releaseAdvice(GroupMember member) {
+        return StreamMembers.isStream(member.getMemberId())
+                ? "wait until it has acknowledged their records; to shorten this, set max_unacked_records in its"
+                        + " Consume request, to 1 if a record takes more than 25 s"
+                : "wait for the member to commit its offsets and release them; otherwise it loses them when its"
+                        + " rebalance timeout expires";
+    }
+
     private static String label(GroupMember member) {
-        return "member " + member.getClientId() + " at " + member.getHost();
+        return EvictionText.member(member.getMemberId(), member.getClientId(), member.getHost());
     }
 
     private static ClusterProblem problem(

@@ -4,14 +4,18 @@ package io.varve.broker.diagnostics;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.varve.group.StreamMembers;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.EvictionCause;
 import io.varve.proto.v1.ExplainResponse;
 import io.varve.proto.v1.GroupDescription;
 import io.varve.proto.v1.GroupMember;
 import io.varve.proto.v1.GroupOffset;
 import io.varve.proto.v1.GroupState;
+import io.varve.proto.v1.MemberEviction;
 import io.varve.proto.v1.PartitionName;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class GroupExplanationsTest {
@@ -28,7 +32,7 @@ class GroupExplanationsTest {
     }
 
     private static GroupMember.Builder member() {
-        return GroupMember.newBuilder().setClientId("app").setHost("10.0.0.7");
+        return GroupMember.newBuilder().setMemberId("m1").setClientId("app").setHost("10.0.0.7");
     }
 
     @Test
@@ -54,7 +58,36 @@ class GroupExplanationsTest {
         assertThat(answer.getNoticesList())
                 .extracting(notice -> notice.getReason())
                 .containsExactly("GROUP_RECONCILING", "MEMBERS_WITHOUT_PARTITIONS");
-        assertThat(answer.getNotices(0).getMessage()).contains("member app at 10.0.0.7");
+        assertThat(answer.getNotices(0).getMessage()).contains("member m1 (app at 10.0.0.7)");
+    }
+
+    @Test
+    void shouldNameTheWindowOfAStreamThatHoldsARevokedPartition() {
+        ExplainResponse answer = GroupExplanations.of(group(GroupState.GROUP_STATE_RECONCILING)
+                .addMembers(member().setMemberId(StreamMembers.memberId(new UUID(1, 2)))
+                        .addAssigned(FIRST))
+                .build());
+
+        assertThat(answer.getNotices(0).getNextStep()).contains("set max_unacked_records");
+    }
+
+    @Test
+    void shouldNameAnEvictedMemberAndItsRemedyInsteadOfAdvisingAStart() {
+        ExplainResponse answer = GroupExplanations.of(group(GroupState.GROUP_STATE_EMPTY)
+                .setLastEviction(MemberEviction.newBuilder()
+                        .setMemberId("m1")
+                        .setHost("10.0.0.7")
+                        .setCause(EvictionCause.EVICTION_CAUSE_ACK_TIMEOUT)
+                        .setTimeoutMs(300_000)
+                        .setCount(1))
+                .build());
+
+        assertThat(answer.getProblems(0).getNextStep())
+                .contains("raise ack_timeout_ms")
+                .doesNotContain("start its");
+        assertThat(answer.getNotices(0).getReason()).isEqualTo("MEMBER_EVICTED");
+        assertThat(answer.getNotices(0).getMessage())
+                .contains("member m1 (at 10.0.0.7)", "ack_timeout_ms of 300000 ms");
     }
 
     @Test

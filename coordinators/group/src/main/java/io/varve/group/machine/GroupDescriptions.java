@@ -100,7 +100,7 @@ final class GroupDescriptions {
     }
 
     /** Java's text of an address begins with the name, if it was looked up, and a slash. */
-    private static String host(String address) {
+    static String host(String address) {
         return address.substring(address.indexOf('/') + 1);
     }
 }

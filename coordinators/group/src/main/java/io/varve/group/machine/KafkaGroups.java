@@ -49,7 +49,6 @@ import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
-import org.apache.kafka.common.message.OffsetDeleteResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.TransactionResult;
@@ -78,6 +77,8 @@ public final class KafkaGroups implements StateMachine {
     private final ShareGroups shares;
     private final GroupHeap heap;
     private final GroupAdmission admission;
+    private final PartialReleases releases;
+    private final Evictions evictions;
     private final ReadablePatterns patterns = new ReadablePatterns(snapshots);
     /** Topics in which some group may have a position, by what they were called. */
     private final Map<Uuid, String> read = new HashMap<>();
@@ -97,10 +98,12 @@ public final class KafkaGroups implements StateMachine {
         this.timers = timers;
         this.onGroupChanged = onGroupChanged;
         this.name = name;
-        this.groups = made.apply(snapshots).apply(new KafkaTimers(timers, result -> step(result, Done.DONE)));
+        this.groups = made.apply(snapshots).apply(new KafkaTimers(timers, this::timerStep));
         KafkaState state = new KafkaState(groups);
         this.heap = new GroupHeap(state, snapshots, timers);
         this.admission = new GroupAdmission(state, heap, memory);
+        this.releases = new PartialReleases(state);
+        this.evictions = new Evictions(state, timers);
     }
 
     GroupAdmission admission() {
@@ -268,7 +271,8 @@ public final class KafkaGroups implements StateMachine {
             var result = KafkaErrors.orRefusal(
                     request.getGroup(),
                     () -> heartbeat(new KafkaCaller(caller, ApiKeys.CONSUMER_GROUP_HEARTBEAT), asked));
-            return step(result, MemberMessages.response(result.response(), topics.view()));
+            HeartbeatResponse response = MemberMessages.response(result.response(), topics.view());
+            return evictions.afterHeartbeat(request, step(releases.apply(asked, result), response));
         } catch (CoordinatorException e) {
             // A group that never committed anything is forgotten with its last member, who may only have been away.
             throw e.error().getReason() == ErrorReason.ERROR_REASON_GROUP_ID_NOT_FOUND
@@ -336,6 +340,7 @@ public final class KafkaGroups implements StateMachine {
 
     public Step<CommitOffsetsResponse> commit(GroupClient caller, CommitOffsetsRequest request) {
         MemberMessages.checkGroup(request.getGroup());
+        releases.checkOwnership(request);
         OffsetCommitRequestData storable = OffsetMessages.commit(request, topics.view());
         if (storable.topics().isEmpty()) {
             return Step.of(List.of(), OffsetMessages.committed(request, null, topics.view()));
@@ -401,25 +406,7 @@ public final class KafkaGroups implements StateMachine {
                 group,
                 () -> groups.deleteOffsets(
                         new KafkaCaller(caller, ApiKeys.OFFSET_DELETE), OffsetMessages.delete(group, partitions)));
-        List<CommittedOffset> results = new ArrayList<>();
-        for (PartitionName partition : partitions) {
-            CommittedOffset.Builder one = CommittedOffset.newBuilder()
-                    .setTopic(partition.getTopic())
-                    .setPartition(partition.getPartition())
-                    .setOffset(-1);
-            short code = code(result.response(), partition);
-            if (code != Errors.NONE.code()) {
-                one.setError(KafkaErrors.error(group, code));
-            }
-            results.add(one.build());
-        }
-        return step(result, results);
-    }
-
-    private static short code(OffsetDeleteResponseData response, PartitionName partition) {
-        var topic = response.topics().find(partition.getTopic());
-        var one = topic == null ? null : topic.partitions().find(partition.getPartition());
-        return one == null ? response.errorCode() : one.errorCode();
+        return step(result, OffsetMessages.deleted(group, partitions, result.response()));
     }
 
     // ---- groups
@@ -438,7 +425,7 @@ public final class KafkaGroups implements StateMachine {
         ConsumerGroupDescribeResponseData.DescribedGroup described =
                 groups.consumerGroupDescribe(List.of(group), offset).get(0);
         if (described.errorCode() == Errors.NONE.code()) {
-            return GroupDescriptions.description(described);
+            return evictions.addTo(GroupDescriptions.description(described));
         }
         DescribeGroupsResponseData.DescribedGroup classic = groups.describeGroups(
                         new KafkaCaller(GroupClient.NODE, ApiKeys.DESCRIBE_GROUPS), List.of(group), offset)
@@ -446,7 +433,7 @@ public final class KafkaGroups implements StateMachine {
         if (classic.errorCode() != Errors.NONE.code()) {
             throw new CoordinatorException(KafkaErrors.error(group, classic.errorCode()));
         }
-        return GroupDescriptions.description(classic);
+        return evictions.addTo(GroupDescriptions.description(classic));
     }
 
     public Step<Done> delete(GroupClient caller, String group) {
@@ -471,6 +458,10 @@ public final class KafkaGroups implements StateMachine {
     }
 
     // ---- steps
+
+    private Step<Done> timerStep(String key, long delayMillis, CoordinatorResult<Void, CoordinatorRecord> result) {
+        return evictions.afterTimer(key, delayMillis, step(result, Done.DONE));
+    }
 
     <A> Step<A> step(CoordinatorResult<?, CoordinatorRecord> result, A answer) {
         if (!result.replayRecords()) {

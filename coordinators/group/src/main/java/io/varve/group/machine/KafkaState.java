@@ -6,6 +6,9 @@ import java.util.Map;
 import org.apache.kafka.coordinator.group.Group;
 import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
 import org.apache.kafka.coordinator.group.OffsetAndMetadata;
+import org.apache.kafka.coordinator.group.modern.consumer.ConsumerGroup;
+import org.apache.kafka.coordinator.group.modern.consumer.ConsumerGroupMember;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the newest contents of the maps in Kafka's state machine. The machine has no method that finds one member or one offset without building a
@@ -26,6 +29,14 @@ final class KafkaState {
 
     Map<String, Group> groups() {
         return groups;
+    }
+
+    /** Returns a member of a group that uses the consumer protocol, or null. */
+    @Nullable
+    ConsumerGroupMember member(String group, String memberId) {
+        return groups.get(group) instanceof ConsumerGroup found
+                ? found.members().get(memberId)
+                : null;
     }
 
     /** Returns the committed offsets by group, topic and partition. */

@@ -5,7 +5,6 @@ import io.varve.coordinator.core.Done;
 import io.varve.coordinator.core.Step;
 import io.varve.coordinator.core.Timers;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorExecutor;
@@ -21,10 +20,15 @@ final class KafkaTimers implements Time, CoordinatorTimer<CoordinatorRecord>, Co
     private static final long RETRY_MILLIS = 500;
     private static final String TASK = "task ";
 
-    private final Timers timers;
-    private final Function<CoordinatorResult<Void, CoordinatorRecord>, Step<Done>> steps;
+    /** Turns the result of a timer's operation into a step. */
+    interface Steps {
+        Step<Done> of(String key, long delayMillis, CoordinatorResult<Void, CoordinatorRecord> result);
+    }
 
-    KafkaTimers(Timers timers, Function<CoordinatorResult<Void, CoordinatorRecord>, Step<Done>> steps) {
+    private final Timers timers;
+    private final Steps steps;
+
+    KafkaTimers(Timers timers, Steps steps) {
         this.timers = timers;
         this.steps = steps;
     }
@@ -71,7 +75,7 @@ final class KafkaTimers implements Time, CoordinatorTimer<CoordinatorRecord>, Co
                 key,
                 unit.toMillis(delay),
                 retry ? unit.toMillis(retryBackoff) : -1,
-                () -> steps.apply(operation.generateRecords()));
+                () -> steps.of(key, unit.toMillis(delay), operation.generateRecords()));
     }
 
     @Override
@@ -108,7 +112,7 @@ final class KafkaTimers implements Time, CoordinatorTimer<CoordinatorRecord>, Co
             } catch (Throwable t) {
                 failure = t;
             }
-            return steps.apply(operation.onComplete(result, failure));
+            return steps.of(TASK + key, 0, operation.onComplete(result, failure));
         });
         return true;
     }

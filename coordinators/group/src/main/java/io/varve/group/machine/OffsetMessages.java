@@ -20,6 +20,7 @@ import java.util.Map;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
+import org.apache.kafka.common.message.OffsetDeleteResponseData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -184,5 +185,29 @@ final class OffsetMessages {
                 new OffsetDeleteRequestData.OffsetDeleteRequestTopicCollection();
         topics.addAll(byTopic.values());
         return new OffsetDeleteRequestData().setGroupId(group).setTopics(topics);
+    }
+
+    /** Returns one result for each partition, in the same order. */
+    static List<CommittedOffset> deleted(
+            String group, List<PartitionName> partitions, OffsetDeleteResponseData response) {
+        List<CommittedOffset> results = new ArrayList<>();
+        for (PartitionName partition : partitions) {
+            CommittedOffset.Builder one = CommittedOffset.newBuilder()
+                    .setTopic(partition.getTopic())
+                    .setPartition(partition.getPartition())
+                    .setOffset(-1);
+            short code = code(response, partition);
+            if (code != Errors.NONE.code()) {
+                one.setError(KafkaErrors.error(group, code));
+            }
+            results.add(one.build());
+        }
+        return results;
+    }
+
+    private static short code(OffsetDeleteResponseData response, PartitionName partition) {
+        var topic = response.topics().find(partition.getTopic());
+        var one = topic == null ? null : topic.partitions().find(partition.getPartition());
+        return one == null ? response.errorCode() : one.errorCode();
     }
 }
