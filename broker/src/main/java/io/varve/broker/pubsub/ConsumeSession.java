@@ -10,6 +10,7 @@ import io.varve.broker.pubsub.member.MemberPorts;
 import io.varve.broker.pubsub.member.MemberSettings;
 import io.varve.broker.pubsub.member.StreamMember;
 import io.varve.broker.security.Caller;
+import io.varve.group.StreamMembers;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.Uuids;
@@ -124,7 +125,7 @@ public final class ConsumeSession {
                 .collect(Collectors.toMap(
                         topic -> Uuids.toBytes(topic.id()),
                         topic -> topic.partitions().size()));
-        member.complete(new StreamMember(settings, sizes, UUID.randomUUID().toString(), ports));
+        member.complete(new StreamMember(settings, sizes, StreamMembers.memberId(UUID.randomUUID()), ports));
         post(core -> {});
         plane.router()
                 .during(

@@ -43,6 +43,16 @@ final class Cursor {
     /** It can be too high while the offsets have gaps, but is 0 exactly when the last delivered record is acknowledged. */
     int unacked;
 
+    /** The records that the read in flight may deliver for certain, and the time at which that read began. */
+    int reservation;
+
+    long readMillis;
+
+    /** The number and the last offset of one unacknowledged response, which shows how the caller acknowledges; the number is 0 for none. */
+    long sampleNumber;
+
+    long sampleOffset;
+
     private long lastDelivered = -1;
     private long firstUnacked;
     private long pauseMillis;

@@ -7,9 +7,19 @@ import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Isolation;
 import java.util.List;
 
-/** What the first request of a stream asks for, with defaults filled in. <i>Immutable.</i> */
+/**
+ * What the first request of a stream asks for, with defaults filled in. <i>Immutable.</i>
+ *
+ * @param isWindowFixed whether the caller has chosen {@code unackedMax}
+ */
 public record MemberSettings(
-        String group, List<String> topics, boolean fromEnd, Isolation isolation, int unackedMax, int ackTimeoutMillis) {
+        String group,
+        List<String> topics,
+        boolean fromEnd,
+        Isolation isolation,
+        int unackedMax,
+        boolean isWindowFixed,
+        int ackTimeoutMillis) {
     private static final int UNACKED_DEFAULT = 2_000;
     private static final int UNACKED_MAX = 100_000;
     private static final int ACK_TIMEOUT_DEFAULT_MILLIS = 300_000;
@@ -32,6 +42,7 @@ public record MemberSettings(
                 first.getFromEnd(),
                 first.getReadCommitted() ? Isolation.ISOLATION_READ_COMMITTED : Isolation.ISOLATION_READ_UNCOMMITTED,
                 unacked == 0 ? UNACKED_DEFAULT : unacked,
+                unacked != 0,
                 first.getAckTimeoutMs() == 0 ? ACK_TIMEOUT_DEFAULT_MILLIS : first.getAckTimeoutMs());
     }
 
@@ -40,7 +51,7 @@ public record MemberSettings(
     }
 
     /** Several responses fit the window, so the node reads while the caller works. */
-    int recordsPerResponse() {
+    int recordsPerResponseMax() {
         return Math.max(1, unackedMax / 4);
     }
 }

@@ -27,7 +27,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the start of a member's partitions, reads them and delivers their records within the caller's window.
+ * Finds the start of a member's partitions, reads them and delivers their records within the caller's {@link Window}.
  *
  * <p>No record is buffered. Partitions with a backlog take turns, and reserve a part of the window for each read. The others wait at their leaders
  * without a reservation. Records that arrive without room for them are dropped, and their partition joins the turns.
@@ -37,6 +37,12 @@ final class PartitionReads {
     private static final int READ_BYTES_MIN = 32 << 10;
     private static final int READ_BYTES_MAX = 1 << 20;
 
+    /** A read that takes longer no longer keeps other partitions from using a small window. */
+    private static final int SLOW_READ_MILLIS = 1_000;
+
+    /** Bounds the messages that one read leaves in the transport, whose overhead no budget counts. */
+    private static final int RESPONSES_PER_READ_MAX = 100;
+
     /** In the order of their turns. */
     final Map<Cursor.Key, Cursor> cursors = new LinkedHashMap<>();
 
@@ -45,12 +51,19 @@ final class PartitionReads {
     private final MemberPorts ports;
     private final Alarm alarm;
     private final Consumer<Error> onFailure;
+    private final Window window;
     private int unacked;
     private int reserved;
     private boolean hasWaitingBacklog;
     private boolean isStopped;
     private long progressMillis;
     private long sentMillis;
+    private long responses;
+
+    /** The records that were unacknowledged when partitions were revoked, less all that were acknowledged since. */
+    private int owed;
+
+    private long releaseProgressMillis;
 
     /** It follows the size of the responses, so a leader reads little more than it returns, and a stream that stalls early holds little. */
     private int readBytes = READ_BYTES_MIN;
@@ -67,6 +80,7 @@ final class PartitionReads {
         this.ports = ports;
         this.alarm = alarm;
         this.onFailure = onFailure;
+        this.window = new Window(settings);
     }
 
     int unacked() {
@@ -76,6 +90,28 @@ final class PartitionReads {
     /** Returns since when the caller has had records without acknowledging any. */
     long progressMillis() {
         return progressMillis;
+    }
+
+    /** Returns a revoked partition that has unacknowledged records, or null. */
+    @Nullable
+    Cursor unreleased() {
+        for (Cursor cursor : cursors.values()) {
+            if (cursor.isRevoked && cursor.unacked > 0) {
+                return cursor;
+            }
+        }
+        return null;
+    }
+
+    /** Notes that partitions may have been revoked. The caller may first process all records that it holds. */
+    void beginRelease() {
+        owed = unacked;
+        releaseProgressMillis = alarm.nowMillis;
+    }
+
+    /** Returns since when the caller has come no closer to finishing the revoked partitions. */
+    long releaseProgressMillis() {
+        return releaseProgressMillis;
     }
 
     long sentMillis() {
@@ -106,12 +142,25 @@ final class PartitionReads {
             return "the acknowledgement for " + cursor + " has offset " + ack.getOffset()
                     + ", but only the offsets below " + cursor.position + " were delivered";
         }
-        unacked -= cursor.unacked;
+        int before = cursor.unacked;
         if (cursor.acknowledge(ack)) {
-            progressMillis = alarm.nowMillis;
+            acknowledged(cursor, ack.getOffset(), before - cursor.unacked);
         }
-        unacked += cursor.unacked;
         return null;
+    }
+
+    private void acknowledged(Cursor cursor, long offset, int records) {
+        unacked -= records;
+        progressMillis = alarm.nowMillis;
+        if (owed > 0 || cursor.isRevoked) {
+            owed = Math.max(0, owed - records);
+            releaseProgressMillis = alarm.nowMillis;
+        }
+        if (cursor.sampleNumber != 0 && offset >= cursor.sampleOffset) {
+            window.responseAcknowledged(cursor.sampleNumber, offset > cursor.sampleOffset);
+            cursor.sampleNumber = 0;
+        }
+        window.acknowledged(records, alarm.nowMillis);
     }
 
     /** Starts the calls that are due. */
@@ -132,21 +181,64 @@ final class PartitionReads {
         }
         fetchCommitted(unstarted);
         locate(unlocated);
+        if (!behind.isEmpty() && isCallerSilent()) {
+            window.open();
+            progressMillis = alarm.nowMillis; // The caller may have been waiting for these records.
+            endTurn(behind.get(0));
+            behind.add(behind.remove(0));
+        }
+        readBacklogs(behind);
+    }
+
+    private boolean isCallerSilent() {
+        return unacked > 0
+                && window.size() - unacked < window.recordsPerResponse()
+                && window.canOpen(unacked)
+                && alarm.isDue(progressMillis + window.silenceMillis());
+    }
+
+    /** An open window is filled from one partition after the other, so that the rest can move to another member at once. */
+    private void readBacklogs(List<Cursor> behind) {
         hasWaitingBacklog = false;
+        int expected = expected();
         for (Cursor cursor : behind) {
-            int roomBytes = room() < settings.recordsPerResponse() ? 0 : ports.admitRead();
+            int room = window.isOpen() && expected > 0 ? 0 : room(expected);
+            int roomBytes = room < window.recordsPerResponse() ? 0 : ports.admitRead();
             if (roomBytes == 0) {
                 hasWaitingBacklog = true;
                 return;
             }
-            cursors.remove(cursor.key);
-            cursors.put(cursor.key, cursor);
-            read(cursor, Math.min(readBytes, roomBytes), settings.recordsPerResponse());
+            if (!window.isOpen()) {
+                endTurn(cursor);
+            }
+            read(cursor, Math.min(readBytes, roomBytes), Math.min(room, recordsPerRead()));
+            expected += cursor.reservation;
+            alarm.isDue(cursor.readMillis + SLOW_READ_MILLIS);
         }
     }
 
-    private int room() {
-        return settings.unackedMax() - unacked - reserved;
+    private void endTurn(Cursor cursor) {
+        cursors.remove(cursor.key);
+        cursors.put(cursor.key, cursor);
+    }
+
+    private int recordsPerRead() {
+        return window.isOpen() ? RESPONSES_PER_READ_MAX : window.recordsPerResponse();
+    }
+
+    /** Returns the reservations of the reads that are expected to return soon. */
+    private int expected() {
+        int records = 0;
+        for (Cursor cursor : cursors.values()) {
+            if (cursor.reservation > 0 && !alarm.isDue(cursor.readMillis + SLOW_READ_MILLIS)) {
+                records += cursor.reservation;
+            }
+        }
+        return records;
+    }
+
+    private int room(int expected) {
+        return Math.max(0, Math.min(window.size() - expected, settings.unackedMax() - reserved) - unacked);
     }
 
     private void fetchCommitted(List<Cursor> unstarted) {
@@ -227,6 +319,8 @@ final class PartitionReads {
     /** @param reservation the records that the read may deliver for certain; 0 for a read that waits for records */
     private void read(Cursor cursor, int maxBytes, int reservation) {
         cursor.hasCallInFlight = true;
+        cursor.reservation = reservation;
+        cursor.readMillis = alarm.nowMillis;
         reserved += reservation;
         ports.read(
                 ForwardConsumeRequest.newBuilder()
@@ -236,19 +330,21 @@ final class PartitionReads {
                                 .setTopic(cursor.key.topic())
                                 .setPartition(cursor.key.partition())
                                 .setOffset(cursor.position)
-                                .setMaxRecords(settings.recordsPerResponse())
+                                .setMaxRecords(reservation == 0 ? recordsPerRead() : reservation)
                                 .setMaxBytes(maxBytes)
                                 .setMaxWaitMs(reservation == 0 ? WAIT_MILLIS : 0)
                                 .setIsolation(settings.isolation()))
                         .build(),
                 response -> {
                     reserved -= reservation;
+                    cursor.reservation = 0;
                     cursor.hasCallInFlight = false;
                     // Without a reservation, a busy partition could take all the room that a backlog waits for.
-                    deliver(cursor, response, reservation == 0 && hasWaitingBacklog ? 0 : room());
+                    deliver(cursor, response, reservation > 0 || hasWaitingBacklog ? reservation : room(expected()));
                 },
                 error -> {
                     reserved -= reservation;
+                    cursor.reservation = 0;
                     readFailed(cursor, error);
                 });
     }
@@ -257,7 +353,9 @@ final class PartitionReads {
         if (isStopped || cursor.isRevoked) {
             return;
         }
-        List<StoredRecord> records = read.getRecordsList().subList(0, Math.min(room, read.getRecordsCount()));
+        int perResponse = window.recordsPerResponse();
+        int count = Math.min(read.getRecordsCount(), Math.min(room, RESPONSES_PER_READ_MAX * perResponse));
+        List<StoredRecord> records = read.getRecordsList().subList(0, count);
         boolean isWhole = records.size() == read.getRecordsCount();
         if (isWhole || !records.isEmpty()) {
             cursor.advance(records, isWhole ? read.getNextOffset() : last(records) + 1);
@@ -269,9 +367,23 @@ final class PartitionReads {
         if (records.isEmpty()) {
             return;
         }
-        progressMillis = unacked == 0 ? alarm.nowMillis : progressMillis;
+        if (unacked == 0) {
+            progressMillis = alarm.nowMillis;
+            window.becameBusy(alarm.nowMillis);
+        }
         unacked += records.size();
         readBytes = (int) Math.max(READ_BYTES_MIN, Math.min(READ_BYTES_MAX, 2L * read.getSerializedSize()));
+        for (int from = 0; from < count; from += perResponse) {
+            respond(cursor, records.subList(from, Math.min(count, from + perResponse)));
+        }
+    }
+
+    private void respond(Cursor cursor, List<StoredRecord> records) {
+        responses++;
+        if (cursor.sampleNumber == 0) {
+            cursor.sampleNumber = responses;
+            cursor.sampleOffset = last(records);
+        }
         send(ConsumeResponse.newBuilder()
                 .setTopic(cursor.key.topic())
                 .setPartition(cursor.key.partition())

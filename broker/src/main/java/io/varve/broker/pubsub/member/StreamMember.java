@@ -3,6 +3,7 @@ package io.varve.broker.pubsub.member;
 
 import com.google.protobuf.ByteString;
 import io.varve.broker.error.Refusals;
+import io.varve.group.StreamMembers;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommittedOffset;
@@ -11,6 +12,7 @@ import io.varve.proto.v1.ConsumeRequest;
 import io.varve.proto.v1.ConsumeResponse;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.EvictionCause;
 import io.varve.proto.v1.GroupPartitions;
 import io.varve.proto.v1.GroupSubscription;
 import io.varve.proto.v1.HeartbeatRequest;
@@ -59,6 +61,7 @@ public final class StreamMember {
 
     private long finishByMillis = Alarm.NEVER;
     private @Nullable Error cause;
+    private boolean isEvicted;
     private boolean hasEnded;
 
     /**
@@ -140,10 +143,11 @@ public final class StreamMember {
 
     private void checkTimeouts() {
         if (reads.unacked() > 0 && alarm.isDue(reads.progressMillis() + settings.ackTimeoutMillis())) {
-            finish(lost(
-                    "the caller acknowledged none of " + reads.unacked() + " records within ack_timeout_ms, which is "
-                            + settings.ackTimeoutMillis(),
-                    "open a new stream; acknowledge sooner, lower max_unacked_records, or raise ack_timeout_ms"));
+            evict("none of " + reads.unacked() + " records");
+        }
+        Cursor unreleased = reads.unreleased();
+        if (unreleased != null && alarm.isDue(reads.releaseProgressMillis() + settings.ackTimeoutMillis())) {
+            evict("later records, but none of the " + unreleased.unacked + " of the revoked partition " + unreleased);
         }
         if (alarm.isDue(finishByMillis)) {
             if (isCommitted()) {
@@ -152,6 +156,14 @@ public final class StreamMember {
                 abort(lost("the last acknowledgements could not be committed", "expect their records again"));
             }
         }
+    }
+
+    private void evict(String acknowledged) {
+        isEvicted |= !isFinishing();
+        finish(lost(
+                "member " + memberId + " acknowledged " + acknowledged + " within ack_timeout_ms, which is "
+                        + settings.ackTimeoutMillis(),
+                "open a new stream; " + StreamMembers.EVICTION_REMEDY));
     }
 
     private Error lost(String why, String hint) {
@@ -182,9 +194,13 @@ public final class StreamMember {
         boolean leaves = isFinishing() && isCommitted();
         if (leaves) {
             request.setMemberEpoch(LEAVE);
+            if (isEvicted) {
+                request.setEvictionCause(EvictionCause.EVICTION_CAUSE_ACK_TIMEOUT)
+                        .setEvictionTimeoutMs(settings.ackTimeoutMillis());
+            }
         } else {
             request.setMemberEpoch(epoch)
-                    .setRebalanceTimeoutMs(settings.ackTimeoutMillis())
+                    .setRebalanceTimeoutMs(Integer.MAX_VALUE) // P72: only this member sees the caller's progress.
                     .setSubscription(GroupSubscription.newBuilder().addAllTopics(settings.topics()))
                     .setOwned(owned());
         }
@@ -231,12 +247,15 @@ public final class StreamMember {
         abort(
                 isRemoved && epoch > 0
                         ? lost(
-                                "the member was removed, by an operator or because its session or a rebalance timed out",
+                                "the member was removed, by an operator or because its session timed out",
                                 "open a new stream")
                         : error);
     }
 
     private void assign(GroupPartitions assignment) {
+        if (reads.unreleased() == null) {
+            reads.beginRelease();
+        }
         reads.cursors.values().forEach(cursor -> cursor.isRevoked = true);
         for (TopicPartitions topic : assignment.getTopicsList()) {
             for (int partition : topic.getPartitionsList()) {

@@ -27,9 +27,11 @@ import io.varve.proto.v1.ReadRequest;
 import io.varve.proto.v1.ReadResponse;
 import io.varve.proto.v1.StoredRecord;
 import io.varve.proto.v1.TopicPartitions;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -63,6 +65,11 @@ final class MemberWorld implements MemberPorts {
     final Random random;
     final List<Log> logs = Stream.generate(Log::new).limit(PARTITIONS).toList();
     final StreamMember member;
+    /** The responses with records that the caller has not taken yet. */
+    final Deque<ConsumeResponse> inbox = new ArrayDeque<>();
+
+    final List<HeartbeatRequest> heartbeats = new ArrayList<>();
+    Set<Integer> hanging = Set.of();
     Set<Integer> target = Set.of(0, 1, 2, 3);
     Set<Integer> owned = Set.of();
     /** The share of calls that fail, before or after they take effect, and of reads for which the node has no room. */
@@ -174,6 +181,7 @@ final class MemberWorld implements MemberPorts {
 
     @Override
     public void heartbeat(HeartbeatRequest request, Consumer<HeartbeatResponse> answered, Consumer<Error> failed) {
+        heartbeats.add(request);
         Error refusal = heartbeatError;
         if (refusal != null) {
             later(() -> failed.accept(refusal));
@@ -261,7 +269,9 @@ final class MemberWorld implements MemberPorts {
 
     @Override
     public void read(ForwardConsumeRequest request, Consumer<ReadResponse> answered, Consumer<Error> failed) {
-        read(request.getRead(), now + request.getRead().getMaxWaitMs(), answered, failed);
+        if (!hanging.contains(request.getRead().getPartition())) {
+            read(request.getRead(), now + request.getRead().getMaxWaitMs(), answered, failed);
+        }
     }
 
     private void read(ReadRequest read, long untilMillis, Consumer<ReadResponse> answered, Consumer<Error> failed) {
@@ -303,6 +313,9 @@ final class MemberWorld implements MemberPorts {
     @Override
     public void send(ConsumeResponse response) {
         assertThat(hasEnded).isFalse();
+        if (response.getRecordsCount() > 0) {
+            inbox.add(response);
+        }
         Log log = logs.get(response.getPartition());
         for (StoredRecord record : response.getRecordsList()) {
             if (checksOffsets) {

@@ -24,7 +24,8 @@ class StreamMemberTest {
     }
 
     private static MemberWorld worldWithTenUnackedRecords() {
-        MemberWorld world = world(ConsumeRequest.newBuilder().setAckTimeoutMs(20_000));
+        MemberWorld world =
+                world(ConsumeRequest.newBuilder().setMaxUnackedRecords(2_000).setAckTimeoutMs(20_000));
         world.append(0, 10, 0);
         world.pass(1_000);
         assertThat(world.unacked()).isEqualTo(10);
@@ -43,7 +44,7 @@ class StreamMemberTest {
     }
 
     private static void runRandomly(int seed) {
-        int window = List.of(1, 3, 10, 200).get(seed % 4);
+        int window = List.of(0, 1, 3, 10, 200).get(seed % 5);
         MemberWorld world = new MemberWorld(seed, ConsumeRequest.newBuilder().setMaxUnackedRecords(window), PARTITIONS);
         Random random = world.random;
         world.faults = 0.2 * random.nextDouble();
@@ -167,7 +168,7 @@ class StreamMemberTest {
 
     @Test
     void shouldRewindToWhereATruncatedLogDiverges() {
-        MemberWorld world = world(ConsumeRequest.newBuilder());
+        MemberWorld world = world(ConsumeRequest.newBuilder().setMaxUnackedRecords(100));
         world.checksOffsets = false;
         world.target = Set.of(0);
         world.append(0, 3, 0);
