@@ -30,6 +30,7 @@ public final class ClusterProcesses implements AutoCloseable {
     private final Map<Integer, NodeFiles> files = new LinkedHashMap<>();
     private final Map<Integer, NodeProcess> running = new TreeMap<>();
     private final List<String> errorLinesOfThoseGone = new ArrayList<>();
+    private final FailedAllocations failedAllocations = new FailedAllocations();
     private List<String> voters;
 
     private ClusterProcesses(Path directory, List<String> voters) {
@@ -242,7 +243,7 @@ public final class ClusterProcesses implements AutoCloseable {
     public List<String> failedAllocations() throws IOException {
         List<String> lines = new ArrayList<>();
         for (int id : ids()) {
-            NodeProcess.failedAllocations(files(id)).forEach(line -> lines.add("node " + id + ": " + line));
+            failedAllocations.in(NodeProcess.log(files(id))).forEach(line -> lines.add("node " + id + ": " + line));
         }
         return lines;
     }

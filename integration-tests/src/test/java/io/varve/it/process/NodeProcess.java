@@ -11,7 +11,6 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,8 +19,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import picocli.CommandLine;
 
@@ -39,8 +36,6 @@ public final class NodeProcess implements AutoCloseable {
     private static final Duration POLL = Duration.ofMillis(25);
     private static final int LOG_LINES_SHOWN = 60;
     private static final int LINES_OF_AN_ERROR = 6;
-    private static final Pattern FAILED_ALLOCATION =
-            Pattern.compile("\\bOutOf(Direct)?MemoryError|Cannot reserve \\d+ bytes|has run out of direct memory");
 
     /** The checkout whose launcher runs nodes: its archive of their classes halves the work of each start. Empty outside of Maven's build. */
     private static final String SOURCES = System.getProperty("varve.sources", "");
@@ -289,14 +284,6 @@ public final class NodeProcess implements AutoCloseable {
         return found;
     }
 
-    /** Returns the log lines, of any level, in which a process with these files reported a failed allocation. */
-    static List<String> failedAllocations(NodeFiles files) throws IOException {
-        // The log may end inside a character while the node writes it, which only this charset tolerates.
-        try (Stream<String> lines = Files.lines(log(files), StandardCharsets.ISO_8859_1)) {
-            return lines.filter(FAILED_ALLOCATION.asPredicate()).toList();
-        }
-    }
-
     @Override
     public void close() {
         if (process.isAlive()) {
@@ -326,7 +313,7 @@ public final class NodeProcess implements AutoCloseable {
         return String.join("\n", lines.subList(Math.max(0, lines.size() - LOG_LINES_SHOWN), lines.size()));
     }
 
-    private static Path log(NodeFiles files) {
+    static Path log(NodeFiles files) {
         return files.workDirectory().resolve("node.log");
     }
 
