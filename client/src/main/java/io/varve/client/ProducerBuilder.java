@@ -26,6 +26,7 @@ public final class ProducerBuilder<K, V> {
     private @Nullable BatchSize batchSize;
     private Codec codec = Codec.NONE;
     private Duration deliveryTimeout = Duration.ofSeconds(30);
+    private Duration metadataMaxIdle = Duration.ofMinutes(5);
     private long bufferMemoryBytes = 64L << 20;
     private @Nullable BufferFull bufferFull;
     private @Nullable Duration maxBlock;
@@ -123,6 +124,16 @@ public final class ProducerBuilder<K, V> {
     }
 
     /**
+     * Sets how long the producer keeps the metadata and buffers of a topic to which it sends nothing, like Kafka's
+     * {@code metadata.max.idle.ms}. It forgets the topic within twice this time, and the next record for it waits for
+     * one metadata request. The default is 5 minutes, and the maximum is 24 hours.
+     */
+    public ProducerBuilder<K, V> metadataMaxIdle(Duration value) {
+        metadataMaxIdle = value;
+        return this;
+    }
+
+    /**
      * Makes the producer transactional, like Kafka's {@code transactional.id}. It then sends only through
      * {@link Producer#begin}. The id has 1 to 1,024 characters. A producer fences all earlier ones with the same id, so
      * each running instance needs its own, and should keep it across restarts.
@@ -188,7 +199,15 @@ public final class ProducerBuilder<K, V> {
         boolean effective = idempotent == null ? acks == Acks.ALL : idempotent;
         BatchSize size = batchSize != null ? batchSize : BatchSize.defaultFor(bufferMemoryBytes);
         return new ProducerSettings(
-                acks, effective, linger, size, codec, deliveryTimeout, bufferMemoryBytes, waitPolicy());
+                acks,
+                effective,
+                linger,
+                size,
+                codec,
+                deliveryTimeout,
+                metadataMaxIdle,
+                bufferMemoryBytes,
+                waitPolicy());
     }
 
     private BufferWaitPolicy waitPolicy() {

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,13 +79,13 @@ public final class Cluster {
         lastMetadataNanos = System.nanoTime();
     }
 
-    /** Notifies the listener of metadata changes until {@link #removeListener} is called. */
+    /** Notifies the listener of metadata changes in the topics that it follows, until {@link #removeListener} is called. */
     public void addListener(TopicListener listener) {
         watched.addListener(listener);
     }
 
     public void removeListener(TopicListener listener) {
-        watched.removeListener(listener);
+        rewatchIf(watched.removeListener(listener));
     }
 
     /** Returns the advertised address of a node, or null if it is unknown. */
@@ -107,9 +108,18 @@ public final class Cluster {
         return routes.topic(topic);
     }
 
-    /** Watches a topic for leader changes, at least until the listener is removed. */
+    /** Watches a topic for leader changes, at least until the listener unfollows it or is removed. */
     public void follow(TopicListener listener, String topic) {
-        if (watched.add(listener, topic)) {
+        rewatchIf(watched.add(listener, topic));
+    }
+
+    /** Lets the client forget the matching topics, unless another listener follows them. */
+    public void unfollow(TopicListener listener, Predicate<String> topics) {
+        rewatchIf(watched.remove(listener, topics));
+    }
+
+    private void rewatchIf(boolean topicsChanged) {
+        if (topicsChanged) {
             watch.topicsChanged();
             standby.topicsChanged();
         }
@@ -167,9 +177,10 @@ public final class Cluster {
     /** Merges metadata into the cache, ignoring stale entries, and notifies the listeners of changes. */
     void learn(ClusterMetadata answer) {
         metadataReceived();
+        watched.trimRoutes();
         Set<String> changed = routes.learn(answer);
         if (!changed.isEmpty()) {
-            watched.listeners().forEach(listener -> listener.changed(changed));
+            watched.usersOf(changed).forEach(TopicListener::changed);
         }
     }
 
@@ -190,7 +201,7 @@ public final class Cluster {
             return false;
         }
         if (changed) {
-            watched.listeners().forEach(listener -> listener.changed(Set.of(topic)));
+            watched.usersOf(Set.of(topic)).forEach(TopicListener::changed);
         }
         return changed;
     }

@@ -89,6 +89,10 @@ final class Routes {
         return known == null ? null : known.topic;
     }
 
+    synchronized int topicCount() {
+        return topics.size();
+    }
+
     /** Forgets all other topics. */
     synchronized void retain(Set<String> names) {
         topics.keySet().retainAll(names);

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -52,7 +53,8 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
     private final ConsumerCounts counts;
     private final LinkedBlockingQueue<Runnable> inbox = new LinkedBlockingQueue<>();
     private final Map<Integer, SubscribeCall> streams = new HashMap<>();
-    private final Set<String> changedTopics = new HashSet<>();
+    private final Set<String> changedTopics = ConcurrentHashMap.newKeySet(); // Any thread adds to it.
+    private boolean hasDiscarded;
     private int lastSubscription;
     private Optional<String> newStorageError = Optional.empty();
 
@@ -82,7 +84,9 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
 
     @Override
     public void changed(Set<String> topics) {
-        inbox.add(() -> changedTopics.addAll(topics));
+        if (changedTopics.addAll(topics)) { // The inbox of a consumer that does not poll must not grow.
+            wake();
+        }
     }
 
     // ---- the consumer's thread ----
@@ -108,6 +112,12 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
 
     /** Starts whatever each cursor lacks: a position, metadata, a subscription. */
     void maintain(Collection<PartitionCursor> cursors, long now) {
+        if (hasDiscarded) {
+            hasDiscarded = false;
+            Set<String> used = new HashSet<>();
+            cursors.forEach(cursor -> used.add(cursor.partition.topic()));
+            context.cluster().unfollow(this, topic -> !used.contains(topic));
+        }
         followLeaderChanges(cursors);
         cursors.forEach(PartitionCursor::giveCredit);
         List<PartitionCursor> toFind = new ArrayList<>();
@@ -129,8 +139,10 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
         if (changedTopics.isEmpty()) {
             return;
         }
+        Set<String> changed = new HashSet<>(changedTopics);
+        changedTopics.removeAll(changed);
         for (PartitionCursor cursor : cursors) {
-            int leader = changedTopics.contains(cursor.partition.topic()) ? leader(cursor) : 0;
+            int leader = changed.contains(cursor.partition.topic()) ? leader(cursor) : 0;
             if (leader == 0) {
                 continue;
             }
@@ -144,7 +156,6 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
                 cursor.retryNow();
             }
         }
-        changedTopics.clear();
     }
 
     /** Returns the leader according to the cached metadata, or 0 if none is known. */
@@ -179,6 +190,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
     }
 
     void discard(PartitionCursor cursor) {
+        hasDiscarded = true;
         cursor.generation++;
         cursor.unsubscribe();
         counts.buffered.add(-cursor.drop());

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -327,6 +328,29 @@ public final class ProducerCore {
         identity.revoke();
         outcomes.lastFailure = null;
         queues.forEach(queue -> queue.restart(now));
+    }
+
+    // ---- idle topics ----
+
+    /** Returns whether a topic has no batch, and no sequence that the current transaction must continue. */
+    public boolean mayForget(String name) {
+        Topic topic = topics.get(name);
+        return topic == null
+                || topic.queues.values().stream()
+                        .noneMatch(queue -> queue.hasWork()
+                                || (identity.transactional() && queue.producerId != ProducerIdentity.NONE));
+    }
+
+    /** Drops the state of topics for which {@link #mayForget} holds. */
+    public void forget(Set<String> names) {
+        Predicate<PartitionQueue> isForgotten = queue -> names.contains(queue.topic());
+        topics.keySet().removeAll(names);
+        queues.stream().filter(isForgotten).forEach(identity::forget);
+        queues.removeIf(isForgotten);
+        unflushed.removeIf(isForgotten);
+        for (NodeLink link : links.all()) {
+            List.of(link.lingering, link.gathering, link.blocked).forEach(some -> some.removeIf(isForgotten));
+        }
     }
 
     // ---- metadata ----

@@ -48,6 +48,7 @@ final class ProducerIdentity {
         return id;
     }
 
+    /** Returns the epoch in which a partition starts. */
     short epoch() {
         return epoch;
     }
@@ -83,6 +84,20 @@ final class ProducerIdentity {
         }
         queue.epochSpent = false;
         queue.unadmit();
+    }
+
+    /**
+     * Notes that a partition's sequence is forgotten. Its leader still knows that sequence, and would take a batch that
+     * starts at 0 for a duplicate, so partitions start in a higher epoch from now on.
+     */
+    void forget(PartitionQueue queue) {
+        if (present() && queue.producerId == id) {
+            if (queue.producerEpoch == Short.MAX_VALUE) {
+                spendId(queue);
+            } else {
+                epoch = (short) Math.max(epoch, queue.producerEpoch + 1);
+            }
+        }
     }
 
     /** Returns whether to request a producer id now, and if so, marks the request as in flight. */

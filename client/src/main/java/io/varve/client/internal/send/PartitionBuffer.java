@@ -53,6 +53,7 @@ final class PartitionBuffer {
     private boolean hurried; // guarded by this: the open batch must not linger
     private boolean queued; // guarded by this: the sender has been notified
     private boolean closed; // guarded by this
+    private boolean used; // guarded by this: a batch was sealed since the last closeIfIdle
     private int expectedBytes = FIRST_BYTES; // guarded by this
     private int expectedRecords = FIRST_RECORDS; // guarded by this
     private int firstBytesLimit = Integer.MAX_VALUE; // guarded by this
@@ -60,6 +61,9 @@ final class PartitionBuffer {
     private long turnBytes; // guarded by this: sealed since the last MOVE
     private volatile LeaderShares.Share share; // written with the lock
     private long shareBytes; // guarded by this: what this partition has added to the share
+
+    /** Whether the producer has dropped this buffer. It is confined to the sender thread. */
+    boolean forgotten;
 
     PartitionBuffer(String topic, int partition, BatchCodec codec, ProducerBuffer budget, Set<RecordBatch> incomplete) {
         this.topic = topic;
@@ -217,6 +221,18 @@ final class PartitionBuffer {
         closed = true;
     }
 
+    /** Closes the buffer if it has had no batch since the previous call, and returns whether it did. */
+    synchronized boolean closeIfIdle() {
+        closed = !used && open == null && unanswered == 0;
+        used = false;
+        return closed;
+    }
+
+    /** Undoes {@link #closeIfIdle}. */
+    synchronized void reopen() {
+        closed = false;
+    }
+
     /** Returns the node id of the leader, or 0 if there is none. */
     int leader() {
         return share.leader;
@@ -265,6 +281,7 @@ final class PartitionBuffer {
         expectedBytes = 2 * Integer.highestOneBit(size - 1);
         expectedRecords = batch.count() + batch.count() / 8 + 1;
         full.add(batch);
+        used = true;
         unanswered++;
         turnBytes += size;
         open = null;

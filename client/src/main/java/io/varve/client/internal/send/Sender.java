@@ -105,7 +105,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
         BatchCodec codec = BatchCodec.valueOf(settings.codec().name());
         this.discovery = new TopicDiscovery(
                 context,
-                settings.deliveryTimeout().toNanos(),
+                settings,
                 mailbox,
                 core,
                 topics,
@@ -132,6 +132,12 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
     }
 
     // ---- messages: any thread ----
+
+    @Override
+    public TopicBuffers buffers(String topic) {
+        return topics.computeIfAbsent(
+                topic, name -> new TopicBuffers(name, settings.batchSize(), budget, backpressure, this));
+    }
 
     @Override
     public void look(PartitionBuffer buffer) {
@@ -247,9 +253,10 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
 
     @Override
     public long endOfTurn() {
-        core.tick(System.nanoTime());
+        long now = System.nanoTime();
+        core.tick(now);
         completions.endOfTurn();
-        return core.nextDeadlineNanos();
+        return Math.min(discovery.forgetIdleTopics(now), core.nextDeadlineNanos());
     }
 
     /**
@@ -287,6 +294,9 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
     }
 
     private void lookAt(PartitionBuffer buffer) {
+        if (buffer.forgotten) {
+            return; // The core would take its state for that of its successor.
+        }
         PartitionBuffer.OpenBatch open = buffer.look(looked);
         long now = System.nanoTime();
         long due = !open.present()

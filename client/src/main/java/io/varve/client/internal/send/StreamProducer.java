@@ -272,10 +272,7 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
 
     private TopicBuffers buffers(String topic) {
         TopicBuffers known = topics.get(topic);
-        return known != null
-                ? known
-                : topics.computeIfAbsent(
-                        topic, name -> new TopicBuffers(name, settings.batchSize(), budget, backpressure, sender));
+        return known != null ? known : sender.buffers(topic);
     }
 
     private static VarveException notSerialized(String topic, RuntimeException e) {

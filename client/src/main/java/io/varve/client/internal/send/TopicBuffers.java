@@ -50,6 +50,7 @@ final class TopicBuffers {
     private CompletableFuture<Void> routed = CompletableFuture.completedFuture(null); // guarded by this
     private boolean requesting; // guarded by this
     private boolean closed; // guarded by this
+    private boolean forgotten; // guarded by this
 
     /** When the topic was first found missing, or 0. It is confined to the sender thread. */
     long missingSinceNanos;
@@ -97,8 +98,25 @@ final class TopicBuffers {
             known = partitions;
         }
         return known == null
-                ? Exceptions.of(backpressure.closedBy())
+                ? addAgain(partition, timestampMs, key, value, headers, waiter, hurry)
                 : append(known, partition, timestampMs, key, value, headers, waiter, hurry, false);
+    }
+
+    /** Handles a record that was refused because the producer is closed, or because it met {@link #forgetIfIdle}. */
+    private @Nullable VarveException addAgain(
+            @Nullable Integer partition,
+            long timestampMs,
+            byte @Nullable [] key,
+            byte @Nullable [] value,
+            List<Header> headers,
+            Object waiter,
+            boolean hurry) {
+        synchronized (this) { // This also waits for the end of forgetIfIdle.
+            if (closed) {
+                return Exceptions.of(backpressure.closedBy());
+            }
+        }
+        return sender.buffers(topic).add(partition, timestampMs, key, value, headers, waiter, hurry);
     }
 
     /** Buffers a conditional append and returns null, or returns an error. */
@@ -112,12 +130,17 @@ final class TopicBuffers {
         if (partitions == null && keep(new KeptRecord(null, 0, null, null, List.of(), records, bytes, true))) {
             return null;
         }
-        PartitionBuffer[] known = partitions;
         try {
-            return known == null ? Exceptions.of(backpressure.closedBy()) : append(known, records);
+            synchronized (this) {
+                PartitionBuffer[] known = partitions;
+                if (!forgotten) {
+                    return known == null ? Exceptions.of(backpressure.closedBy()) : append(known, records);
+                }
+            }
         } finally {
             budget.release(bytes);
         }
+        return sender.buffers(topic).add(records);
     }
 
     private @Nullable VarveException append(PartitionBuffer[] known, ConditionalBatch records) {
@@ -155,7 +178,7 @@ final class TopicBuffers {
     private boolean keep(KeptRecord record) {
         boolean ask;
         synchronized (this) {
-            if (partitions != null || closed) {
+            if (partitions != null || closed || forgotten) {
                 return false;
             }
             routed = new CompletableFuture<>();
@@ -233,7 +256,7 @@ final class TopicBuffers {
                     return Exceptions.of(tooLarge("a record", ", " + RecordLabel.key(key) + ",", needed, batchBytes));
                 }
                 case CLOSED -> {
-                    return Exceptions.of(backpressure.closedBy());
+                    return addAgain(partition, timestampMs, key, value, headers, waiter, hurry);
                 }
             }
         }
@@ -344,6 +367,24 @@ final class TopicBuffers {
         }
     }
 
+    /**
+     * Removes this topic from the producer's topics if no partition has had a batch since the previous call, and returns
+     * whether it did. A send that has already looked it up continues with its successor.
+     */
+    synchronized boolean forgetIfIdle(Map<String, TopicBuffers> topics) {
+        forgotten = kept.isEmpty();
+        for (PartitionBuffer buffer : partitions()) {
+            forgotten &= buffer.closeIfIdle();
+        }
+        if (forgotten) {
+            partitions().forEach(buffer -> buffer.forgotten = true);
+            topics.remove(topic);
+        } else {
+            partitions().forEach(PartitionBuffer::reopen);
+        }
+        return forgotten;
+    }
+
     /** Returns a future that completes when the currently kept records have been routed or have failed. */
     synchronized CompletableFuture<Void> routed() {
         return routed;
@@ -385,6 +426,9 @@ final class TopicBuffers {
 
     /** Requests to the sender, which any thread may make. */
     interface SenderPort {
+        /** Returns a topic's buffers, which it creates if necessary. */
+        TopicBuffers buffers(String topic);
+
         /** Notifies the sender that a partition has batches. */
         void look(PartitionBuffer buffer);
 

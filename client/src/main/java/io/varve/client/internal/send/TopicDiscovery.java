@@ -7,18 +7,21 @@ import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.Cluster;
 import io.varve.client.internal.Errors;
 import io.varve.client.internal.Exceptions;
+import io.varve.client.internal.ProducerSettings;
 import io.varve.client.internal.TlsFailures;
 import io.varve.client.internal.TopicViews;
 import io.varve.client.internal.producer.ProducerCore;
 import io.varve.client.internal.producer.TopicView;
 import io.varve.proto.v1.TopicMetadata;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the partitions of a producer's topics, and passes their metadata to the core and to the buffers. <i>Confined to
- * the sender thread</i>, except for the methods that only post.
+ * Finds the partitions of a producer's topics, passes their metadata to the core and to the buffers, and forgets idle
+ * topics. <i>Confined to the sender thread</i>, except for the methods that only post.
  */
 final class TopicDiscovery implements Cluster.TopicListener {
     private static final long RETRY_NANOS = 100_000_000;
@@ -36,11 +39,13 @@ final class TopicDiscovery implements Cluster.TopicListener {
     private final Callbacks callbacks;
     private final Counts counts;
     private final long deliveryTimeoutNanos;
+    private final long maxIdleNanos;
+    private long forgetAtNanos;
     private boolean stopped;
 
     TopicDiscovery(
             ClientContext context,
-            long deliveryTimeoutNanos,
+            ProducerSettings settings,
             Mailbox mailbox,
             ProducerCore core,
             Map<String, TopicBuffers> topics,
@@ -48,7 +53,9 @@ final class TopicDiscovery implements Cluster.TopicListener {
             Callbacks callbacks,
             Counts counts) {
         this.context = context;
-        this.deliveryTimeoutNanos = deliveryTimeoutNanos;
+        this.deliveryTimeoutNanos = settings.deliveryTimeout().toNanos();
+        this.maxIdleNanos = settings.metadataMaxIdle().toNanos();
+        this.forgetAtNanos = System.nanoTime() + maxIdleNanos;
         this.mailbox = mailbox;
         this.core = core;
         this.topics = topics;
@@ -64,6 +71,26 @@ final class TopicDiscovery implements Cluster.TopicListener {
     void stop() {
         stopped = true;
         context.cluster().removeListener(this);
+    }
+
+    /** Forgets the topics that were not used between two checks, and returns when the next check is due. */
+    long forgetIdleTopics(long now) {
+        if (now - forgetAtNanos >= 0 && !stopped) {
+            forgetAtNanos = now + maxIdleNanos;
+            Set<String> idle = new HashSet<>();
+            for (TopicBuffers topic : List.copyOf(topics.values())) {
+                if (core.mayForget(topic.topic) && topic.forgetIfIdle(topics)) {
+                    idle.add(topic.topic);
+                }
+            }
+            core.forget(idle);
+            context.cluster().unfollow(this, idle::contains);
+        }
+        return forgetAtNanos;
+    }
+
+    private boolean isForgotten(TopicBuffers topic) {
+        return topics.get(topic.topic) != topic;
     }
 
     /** Applies new leaders as soon as the client knows of them. It only posts. */
@@ -83,6 +110,9 @@ final class TopicDiscovery implements Cluster.TopicListener {
     /** Requests the partitions of a topic for records that wait for them. It only posts. */
     void ask(TopicBuffers topic) {
         mailbox.post(() -> {
+            if (isForgotten(topic)) {
+                return;
+            }
             context.cluster().follow(this, topic.topic);
             context.cluster()
                     .refresh(topic.topic)
@@ -96,10 +126,13 @@ final class TopicDiscovery implements Cluster.TopicListener {
                 .refresh(topic)
                 .whenComplete((metadata, failure) -> mailbox.post(() -> {
                     TopicBuffers known = topics.get(topic);
+                    if (known == null) {
+                        return;
+                    }
                     if (metadata == null) {
                         core.metadataFailed(
                                 topic, ClientContext.asVarveException(failure).details(), System.nanoTime());
-                    } else if (known != null && !metadata.hasError()) {
+                    } else if (!metadata.hasError()) {
                         publish(known, metadata);
                     } else {
                         core.metadata(TopicViews.of(metadata), System.nanoTime());
@@ -108,6 +141,9 @@ final class TopicDiscovery implements Cluster.TopicListener {
     }
 
     private void learned(TopicBuffers topic, @Nullable TopicMetadata metadata, @Nullable Throwable failure) {
+        if (isForgotten(topic)) {
+            return;
+        }
         long now = System.nanoTime();
         if (metadata == null) {
             topic.missingSinceNanos = 0;

@@ -8,6 +8,7 @@ import io.varve.client.ErrorDetails;
 import io.varve.client.Outcome;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -69,6 +70,45 @@ class ProducerCoreTermsTest {
                 now);
         now += SECOND;
         core.tick(now);
+    }
+
+    @Test
+    void shouldStartAForgottenTopicInAHigherEpochOrUnderANewId() {
+        start(false);
+        core.producerId(7, (short) (Short.MAX_VALUE - 1), now);
+        batch(0);
+        assertThat(core.mayForget("t")).isFalse();
+
+        storeAndForget(0);
+        assertThat(identity(batch(0))).isEqualTo(Short.MAX_VALUE + ":0");
+
+        storeAndForget(1);
+        Batch last = batch(0);
+        assertThat(port.log).contains("allocate");
+        core.producerId(8, (short) 0, now);
+        assertThat(last.producerId() + " " + identity(last)).isEqualTo("8 0:0");
+    }
+
+    private void storeAndForget(int attempt) {
+        core.stored(port.sent.get(attempt), 0, -1, now);
+        assertThat(core.mayForget("t")).isTrue();
+        core.forget(Set.of("t"));
+        topic(1);
+    }
+
+    @Test
+    void shouldKeepATopicUntilItsTransactionEnds() {
+        start(true);
+        batch(0);
+        core.stored(port.sent.get(0), 0, -1, now);
+        assertThat(core.mayForget("t")).isFalse();
+
+        core.endTransaction(now);
+        core.beginTransaction(7, (short) 1, now);
+        assertThat(core.mayForget("t")).isTrue();
+        core.forget(Set.of("t"));
+        topic(1);
+        assertThat(identity(batch(0))).isEqualTo("1:0");
     }
 
     private static String identity(Batch batch) {

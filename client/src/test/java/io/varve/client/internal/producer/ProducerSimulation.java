@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Simulates a producer core and nodes that lose, delay and refuse requests, from one seed. A node may process the requests of a broken
- * connection later, leaders change, and unacknowledged log tails are truncated.
+ * connection later, leaders change, unacknowledged log tails are truncated, and the producer forgets its topic while that is idle.
  */
 final class ProducerSimulation implements ProducerPort {
     private static final String TOPIC = "t";
@@ -82,6 +82,9 @@ final class ProducerSimulation implements ProducerPort {
             case 17 -> now += random.nextInt(60) * MS;
             case 18 -> hangOne();
             default -> core.flush(now);
+        }
+        if (now / MS % 5 == 0 && collecting.stream().allMatch(List::isEmpty) && core.mayForget(TOPIC)) {
+            core.forget(Set.of(TOPIC));
         }
         if (healthy) {
             processOne();
