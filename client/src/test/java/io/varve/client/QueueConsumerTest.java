@@ -259,6 +259,20 @@ class QueueConsumerTest extends GroupFixture {
     }
 
     @Test
+    void shouldNameMaxProcessingTimeWhenALockThatItDidNotRenewHasExpired() {
+        cluster.queue.lockMs = 600;
+        cluster.queue.answers = range -> ErrorReasons.error(ErrorReason.ERROR_REASON_INVALID_RECORD_STATE, "too late");
+        send(0, "a");
+        try (QueueConsumer<String, String> consumer = worker().build()) {
+            Delivery<String, String> delivery = consumer.receive(1, LONG).get(0);
+            long expiryNanos = System.nanoTime() + cluster.queue.lockMs * 1_000_000L;
+            until(() -> System.nanoTime() - expiryNanos >= 0);
+
+            assertThatThrownBy(delivery.ack()::join).hasMessageContaining("too late; set maxProcessingTime");
+        }
+    }
+
+    @Test
     void shouldReconnectToANodeThatRestarts() {
         send(1, "a");
         try (Subscription subscription = worker().listen("t", delivery -> {})) {

@@ -327,6 +327,20 @@ final class Worker implements Cluster.TopicListener {
         }
     }
 
+    /** Names this worker's setting if it has let the lock expire, which the node cannot know. */
+    private ErrorDetails explain(ErrorDetails error, Job job) {
+        Duration renewal = settings.maxProcessingTime();
+        if (!error.reason().equals("INVALID_RECORD_STATE")
+                || !job.hasOutlastedRenewals(renewal == null ? 0 : renewal.toNanos(), now())) {
+            return error;
+        }
+        return error.withMessage(error.message()
+                + (renewal == null
+                        ? "; set maxProcessingTime, without which the worker renews no locks"
+                        : "; the record took longer than the maxProcessingTime of " + renewal.toMillis()
+                                + " ms, so raise that setting"));
+    }
+
     private final class Port implements WorkerPort {
         @Override
         public void open(int stream, int node) {
@@ -351,7 +365,9 @@ final class Worker implements Cluster.TopicListener {
         }
 
         @Override
-        public void completed(List<Decision> decisions, @Nullable ErrorDetails error) {
+        public void completed(List<Decision> decisions, @Nullable ErrorDetails refusal) {
+            ErrorDetails error =
+                    refusal == null ? null : explain(refusal, decisions.get(0).job());
             List<CompletableFuture<Void>> futures = new ArrayList<>();
             for (Decision decision : decisions) {
                 CompletableFuture<Void> future =

@@ -49,6 +49,11 @@ public final class Job {
         return index;
     }
 
+    /** Returns whether the lock has had time to expire after the worker has renewed it for the given time. */
+    public boolean hasOutlastedRenewals(long renewNanos, long now) {
+        return now - startedNanos >= renewNanos && now - lease.arrivedNanos >= lease.grant.getLockMs() * 1_000_000L;
+    }
+
     @Override
     public String toString() {
         return "offset " + offset + " of " + lease.route;
