@@ -82,7 +82,8 @@ public final class ConsumerBuilder<K, V> {
     /**
      * Sets the maximum time between two polls, like Kafka's {@code max.poll.interval.ms}. The default is 5 minutes. A
      * consumer that exceeds it leaves its group, so that other members take over its partitions. The next poll rejoins
-     * the group.
+     * the group. With {@link #transform} it limits one call of the transformer. With {@link #listen} it limits how long a
+     * rebalance waits for running calls of the listener.
      */
     public ConsumerBuilder<K, V> maxPollInterval(Duration value) {
         maxPollInterval = value;

@@ -9,10 +9,10 @@ import io.varve.client.errors.InvalidGroupIdException;
 import io.varve.proto.v1.ErrorReason;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
@@ -27,6 +27,9 @@ import org.junit.jupiter.api.Timeout;
 class ListenTest extends GroupFixture {
     private static final Listen SOON = Listen.concurrency(4).commitEvery(Duration.ofMillis(20));
 
+    private final CountDownLatch finish = new CountDownLatch(1);
+    private final ConcurrentLinkedQueue<String> seen = new ConcurrentLinkedQueue<>();
+
     ListenTest() {
         super(1);
     }
@@ -36,13 +39,6 @@ class ListenTest extends GroupFixture {
             producer.send(ProducerRecord.of("t", "k" + i % 5, "v" + i).partition(partition));
         }
         producer.flush();
-    }
-
-    /** Whether a subscription has dropped the queued records of a revoked partition and waits for its listener. */
-    private static boolean isRevocationWaiting() {
-        return Thread.getAllStackTraces().values().stream()
-                .flatMap(Arrays::stream)
-                .anyMatch(frame -> frame.getMethodName().equals("awaitListeners"));
     }
 
     private void awaitCommitted(TopicPartition partition, long offset) {
@@ -127,7 +123,6 @@ class ListenTest extends GroupFixture {
         producer.sendSync(
                 ProducerRecord.of("t", "k", "bad").partition(1).timestamp(77).header("h", "x"));
         producer.sendSync(ProducerRecord.of("t", "k", "good").partition(1));
-        List<String> seen = Collections.synchronizedList(new ArrayList<>());
         Retry retry = Retry.exponential(2, Duration.ofMillis(1)).thenDeadLetter("t.dlq");
         try (Subscription s = consumer()
                 .listen(
@@ -166,15 +161,15 @@ class ListenTest extends GroupFixture {
     @Test
     void shouldEndWithTheListenersExceptionAndKeepItsRecord() {
         send(0, 0, 100);
-        ConcurrentLinkedQueue<Long> seen = new ConcurrentLinkedQueue<>();
+        ConcurrentLinkedQueue<Long> offsets = new ConcurrentLinkedQueue<>();
         Subscription s = consumer().listen("t", r -> {
-            seen.add(r.offset());
+            offsets.add(r.offset());
             if (r.offset() == 3) {
                 throw new IllegalStateException("no more");
             }
         });
         assertThatThrownBy(() -> s.ended().join()).hasRootCauseMessage("no more");
-        assertThat(seen).as("nothing after the one that failed").containsExactly(0L, 1L, 2L, 3L);
+        assertThat(offsets).as("nothing after the one that failed").containsExactly(0L, 1L, 2L, 3L);
         assertThat(coordinator.committed("g", T0)).isEqualTo(3);
         assertThat(coordinator.members("g")).isEmpty();
         s.close();
@@ -213,49 +208,97 @@ class ListenTest extends GroupFixture {
     @Test
     void shouldPauseDrainAndResume() {
         send(0, 0, 100);
-        AtomicInteger seen = new AtomicInteger();
+        AtomicInteger count = new AtomicInteger();
         Listen rarely = Listen.concurrency(2).commitEvery(Duration.ofHours(1));
-        try (Subscription s = consumer().listen("t", r -> seen.incrementAndGet(), rarely)) {
-            await().until(() -> seen.get() > 0);
+        try (Subscription s = consumer().listen("t", r -> count.incrementAndGet(), rarely)) {
+            await().until(() -> count.get() > 0);
             assertThat(s.drain(Duration.ofSeconds(20))).isTrue();
-            assertThat(coordinator.committed("g", T0)).isEqualTo(seen.get());
-            int before = seen.get();
+            assertThat(coordinator.committed("g", T0)).isEqualTo(count.get());
+            int before = count.get();
             send(0, 100, 110);
             send(1, 0, 10);
             assertThat(s.drain(Duration.ofSeconds(20))).isTrue();
-            assertThat(seen).hasValue(before);
+            assertThat(count).hasValue(before);
             s.resume();
-            await().until(() -> seen.get() == 120);
+            await().until(() -> count.get() == 120);
         }
         assertThat(coordinator.committed("g", T0)).isEqualTo(110);
     }
 
     @Test
-    void shouldFinishARecordBeforeItsPartitionIsReassigned() {
+    void shouldFinishARecordBeforeItsPartitionIsReassignedAndKeepReadingTheOthers() {
         send(1, 0, 3);
+        try (Subscription first = blockedInPartition1(consumer());
+                Subscription second = joinAndAwaitRevocation()) {
+            assertThat(seen).isEmpty();
+            finish.countDown();
+
+            awaitCommitted(T1, 3);
+            assertThat(seen).containsExactly("first v0", "second v1", "second v2");
+            assertThat(second.stats().done()).isEqualTo(2);
+            assertThat(first.ended()).isNotDone();
+        }
+    }
+
+    @Test
+    void shouldCommitARevokedRecordThatEndsDuringTheClose() {
+        send(1, 0, 3);
+        try (Subscription first = blockedInPartition1(consumer());
+                Subscription second = joinAndAwaitRevocation()) {
+            CompletableFuture<Void> closed = CompletableFuture.runAsync(first::close);
+            finish.countDown();
+            closed.join();
+
+            await().until(() -> second.stats().done() >= 2);
+            awaitCommitted(T1, 3);
+            assertThat(seen).containsExactly("first v0", "second v1", "second v2");
+        }
+    }
+
+    @Test
+    void shouldGiveUpThePartitionOfACallThatOutlastsMaxPollInterval() {
+        send(1, 0, 3);
+        try (Subscription first = blockedInPartition1(consumer().maxPollInterval(Duration.ofSeconds(1)));
+                Subscription second = consumer().listen("t", r -> {}, SOON)) {
+            await().until(() -> second.stats().done() == 3);
+            assertThat(first.stats().done()).isZero();
+            finish.countDown();
+        }
+    }
+
+    private Subscription blockedInPartition1(ConsumerBuilder<String, String> builder) {
         CountDownLatch begun = new CountDownLatch(1);
-        CountDownLatch finish = new CountDownLatch(1);
-        ConcurrentLinkedQueue<String> seen = new ConcurrentLinkedQueue<>();
-        try (Subscription first = consumer()
+        Subscription first = builder.listen(
+                "t",
+                r -> {
+                    if (r.partition() == 1) {
+                        begun.countDown();
+                        finish.await();
+                        seen.add("first " + r.value());
+                    }
+                },
+                SOON);
+        await().until(() -> begun.getCount() == 0);
+        return first;
+    }
+
+    /** A member that commits a record which was sent after its new assignment has polled since, and so has seen it. */
+    private Subscription joinAndAwaitRevocation() {
+        Subscription second = consumer()
                 .listen(
                         "t",
                         r -> {
-                            begun.countDown();
-                            finish.await();
-                            seen.add("first " + r.value());
+                            if (r.partition() == 1) {
+                                seen.add("second " + r.value());
+                            }
                         },
-                        SOON)) {
-            await().until(() -> begun.getCount() == 0);
-            try (Subscription second = consumer().listen("t", r -> seen.add("second " + r.value()), SOON)) {
-                await().until(() -> coordinator.members("g").size() == 2 && isRevocationWaiting());
-                assertThat(seen).isEmpty();
-                finish.countDown();
-                awaitCommitted(T1, 3);
-                assertThat(seen).containsExactly("first v0", "second v1", "second v2");
-                assertThat(second.stats().done()).isEqualTo(2);
-            }
-            assertThat(first.stats().done()).isEqualTo(1);
+                        SOON);
+        await().until(() -> coordinator.members("g").size() == 2);
+        for (int i = 0; i < 3; i++) {
+            send(0, i, i + 1);
+            awaitCommitted(T0, i + 1);
         }
+        return second;
     }
 
     @Test

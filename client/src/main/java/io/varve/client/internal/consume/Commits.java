@@ -66,10 +66,15 @@ final class Commits {
 
     /** Commits offsets. The future completes on any client thread once they or later ones are stored, or the commit has failed. */
     CompletableFuture<Void> commit(Map<TopicPartition, OffsetAndMetadata> offsets, Duration timeout) {
+        return commit(membership.identity().memberId(), offsets, timeout);
+    }
+
+    /** Works like {@link #commit(Map, Duration)}, but fails unless the consumer still is the given member. */
+    CompletableFuture<Void> commit(String memberId, Map<TopicPartition, OffsetAndMetadata> offsets, Duration timeout) {
         if (offsets.isEmpty()) {
             return pendingCommits();
         }
-        Commit commit = new Commit(offsets, timeout);
+        Commit commit = new Commit(memberId, offsets, timeout);
         boolean first;
         synchronized (this) {
             waiting.add(commit);
@@ -228,11 +233,12 @@ final class Commits {
         /** The ids at the time of the call, so that a retry does not store an offset for a recreated topic. */
         private final Map<TopicPartition, ByteString> topicIds = new HashMap<>();
 
-        private final String memberId = membership.identity().memberId();
+        private final String memberId;
         private final CompletableFuture<Void> result = context.cluster().untilClosed(new CompletableFuture<>());
         private final long deadlineNanos;
 
-        Commit(Map<TopicPartition, OffsetAndMetadata> offsets, Duration timeout) {
+        Commit(String memberId, Map<TopicPartition, OffsetAndMetadata> offsets, Duration timeout) {
+            this.memberId = memberId;
             this.offsets = new HashMap<>(offsets);
             this.deadlineNanos = System.nanoTime() + timeout.toNanos();
             offsets.keySet().forEach(partition -> topicIds.put(partition, membership.topicId(partition)));

@@ -86,6 +86,12 @@ final class GroupMembership implements SessionCall.Events, Failovers.Listener {
         return changes;
     }
 
+    /** Counts as a poll, but leaves the changes for the next one. Returns whether there are any. */
+    synchronized boolean progressed() {
+        perform(core.polled(System.nanoTime()));
+        return core.hasChanges();
+    }
+
     /** Notes that the application has stopped reading the partitions, and returns the current member id. */
     synchronized String givenUp(Set<TopicPartition> partitions) {
         core.givenUp(partitions);
@@ -109,7 +115,7 @@ final class GroupMembership implements SessionCall.Events, Failovers.Listener {
         return new Identity(core.memberId(), core.epoch(), core.coordinator());
     }
 
-    /** Returns the topic id with which the partition was assigned, or an empty id if the application does not own it. */
+    /** Returns the topic id with which the partition was assigned, or an empty id if the member does not hold it. */
     synchronized ByteString topicId(TopicPartition partition) {
         return core.topicId(partition);
     }

@@ -51,6 +51,9 @@ final class Rebalances {
     /** Null while the consumer is not subscribed. */
     private @Nullable RebalanceListener listener;
 
+    /** What the listener has passed to {@link #releaseAfter} during the current revocation. */
+    private @Nullable CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> lastOffsets;
+
     private boolean inListener;
     private boolean losing;
     private @Nullable RuntimeException listenerFailure;
@@ -151,6 +154,14 @@ final class Rebalances {
         return System.nanoTime() + group.maxPollInterval().toNanos() / 2;
     }
 
+    boolean reportProgress() {
+        return membership.progressed();
+    }
+
+    void releaseAfter(CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> offsets) {
+        lastOffsets = offsets;
+    }
+
     private void lose(Set<TopicPartition> partitions) {
         drop(partitions);
         if (!partitions.isEmpty()) {
@@ -165,9 +176,24 @@ final class Rebalances {
         if (group.autoCommit()) {
             var unused = commits.commit(positions(partitions), COMMIT_TIMEOUT).exceptionally(this::warnOfCommit);
         }
+        String owner = membership.identity().memberId();
         callListener(l -> l.onRevoked(partitions));
         drop(partitions);
         String member = membership.givenUp(partitions);
+        var pending = lastOffsets;
+        lastOffsets = null;
+        if (pending == null) {
+            release(member, partitions);
+        } else {
+            var unused = pending.thenCompose(offsets ->
+                            commits.commit(owner, offsets, context.settings().requestTimeout()))
+                    .exceptionally(this::warnOfCommit)
+                    .thenRun(() -> release(member, partitions));
+        }
+    }
+
+    /** <i>Thread-safe.</i> */
+    private void release(String member, Set<TopicPartition> partitions) {
         CompletableFuture<Void> arrived = commits.pendingCommits();
         if (!arrived.isDone()) {
             context.timer().after(COMMIT_TIMEOUT.toNanos(), () -> arrived.complete(null));

@@ -37,19 +37,25 @@ public final class RecordDecoder<K, V> {
         this.counts = counts;
     }
 
-    /** Returns up to {@code max} records. Each call begins with a different partition. */
-    ConsumerRecords<K, V> take(Collection<PartitionCursor> cursors, int max) {
+    /**
+     * Returns up to {@code max} records. Each call begins with a different partition.
+     *
+     * @param spread whether the partitions that have records get equal shares; otherwise the first gets all that it can
+     */
+    ConsumerRecords<K, V> take(Collection<PartitionCursor> cursors, int max, boolean spread) {
+        long sharing =
+                spread ? cursors.stream().filter(RecordDecoder::isReadable).count() : 1;
         List<PartitionCursor> order = new ArrayList<>(cursors);
         Map<TopicPartition, List<ConsumerRecord<K, V>>> taken = new LinkedHashMap<>();
         int left = max;
         rotation = order.isEmpty() ? 0 : (rotation + 1) % order.size();
         for (int i = 0; i < order.size() && left > 0; i++) {
             PartitionCursor cursor = order.get((rotation + i) % order.size());
-            if (cursor.paused || !cursor.hasFetched() || cursor.stuck) {
+            if (!isReadable(cursor)) {
                 continue;
             }
             List<ConsumerRecord<K, V>> records = new ArrayList<>();
-            take(cursor, records, left);
+            take(cursor, records, (int) Math.max(1, left / Math.max(1, sharing--)));
             cursor.giveCredit();
             if (!records.isEmpty()) {
                 taken.put(cursor.partition, records);
@@ -61,6 +67,10 @@ public final class RecordDecoder<K, V> {
         }
         counts.records.add(max - left);
         return new ConsumerRecords<>(taken);
+    }
+
+    private static boolean isReadable(PartitionCursor cursor) {
+        return !cursor.paused && cursor.hasFetched() && !cursor.stuck;
     }
 
     private void take(PartitionCursor cursor, List<ConsumerRecord<K, V>> records, int max) {

@@ -35,6 +35,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -163,6 +164,26 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
         return inside(() -> inGroup("positions").positions(cursors.keySet()));
     }
 
+    /**
+     * Reports progress within the records of a poll, which restarts {@code maxPollInterval}. Returns whether the
+     * assignment has changed, which only a poll applies.
+     */
+    public boolean reportProgress() {
+        return inside(() -> inGroup("reportProgress").reportProgress());
+    }
+
+    public Duration maxPollInterval() {
+        return Objects.requireNonNull(settings.group()).maxPollInterval();
+    }
+
+    /**
+     * Called from {@link RebalanceListener#onRevoked}, keeps the revoked partitions from other members until their last
+     * offsets are known and committed. The consumer reads its other partitions meanwhile.
+     */
+    public void releaseAfter(CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> lastOffsets) {
+        inGroup("releaseAfter").releaseAfter(lastOffsets);
+    }
+
     private Rebalances inGroup(String method) {
         if (rebalances == null) {
             throw new IllegalStateException(method + " requires a consumer group: build the consumer with group(...)");
@@ -201,6 +222,11 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
 
     @Override
     public ConsumerRecords<K, V> poll(Duration timeout) {
+        return poll(timeout, false);
+    }
+
+    /** @param spread whether the partitions that have records get equal shares, so that they can be processed in parallel */
+    public ConsumerRecords<K, V> poll(Duration timeout, boolean spread) {
         return inside(() -> {
             long deadline = deadline(timeout);
             if (rebalances != null) {
@@ -212,7 +238,7 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
                 long nextTurn = rebalances == null ? Long.MAX_VALUE : rebalances.follow();
                 subscriptions.maintain(cursors.values(), System.nanoTime());
                 throwFailure();
-                ConsumerRecords<K, V> records = decoder.take(cursors.values(), settings.maxPollRecords());
+                ConsumerRecords<K, V> records = decoder.take(cursors.values(), settings.maxPollRecords(), spread);
                 if (!records.isEmpty()) {
                     return records;
                 }

@@ -135,7 +135,7 @@ public final class MemberCore {
         return partitions.holds(partition);
     }
 
-    /** Returns the topic id with which the partition was assigned, or an empty id if the application does not own it. */
+    /** Returns the topic id with which the partition was assigned, or an empty id if the member does not hold it. */
     public ByteString topicId(TopicPartition partition) {
         return partitions.topicId(partition);
     }

@@ -38,9 +38,9 @@ final class MemberPartitions {
         return taken.containsKey(partition) || returning.containsKey(partition);
     }
 
-    /** Returns the topic id with which the partition was assigned, or an empty id if the application does not own it. */
+    /** Returns the topic id with which the partition was assigned, or an empty id if the member does not hold it. */
     ByteString topicId(TopicPartition partition) {
-        return taken.getOrDefault(partition, ByteString.EMPTY);
+        return taken.getOrDefault(partition, returning.getOrDefault(partition, ByteString.EMPTY));
     }
 
     Map<TopicPartition, ByteString> owned() {

@@ -22,6 +22,7 @@ import io.varve.client.internal.MembershipSettings;
 import io.varve.client.internal.consume.StreamConsumer;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -44,7 +45,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
     private static final Logger log = LoggerFactory.getLogger(ListeningSubscription.class);
     private static final long LONGEST_POLL_MS = 1_000;
 
-    /** How long a revocation waits for listener calls that are already running. */
+    /** How long a close waits for listener calls that are already running. */
     private static final Duration LISTENER_TIMEOUT = Duration.ofSeconds(10);
 
     private final ClientContext context;
@@ -52,7 +53,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
     private final Collection<String> topics;
     private final Listen options;
     private final ListenerInvoker<?, ?> handler;
-    private final Consumer<byte[], byte[]> consumer;
+    private final StreamConsumer<byte[], byte[]> consumer;
     private final @Nullable DeadLetters deadLetters;
     private final ThreadPoolExecutor workers;
     private final Lanes lanes;
@@ -63,6 +64,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
 
     private final Map<TopicPartition, OffsetTracker> progress = new HashMap<>();
     private final Map<TopicPartition, Long> committed = new HashMap<>();
+    private final List<Handover> handovers = new ArrayList<>();
     private CompletableFuture<Void> committing = CompletableFuture.completedFuture(null);
     private long commitAtNanos = System.nanoTime();
 
@@ -156,7 +158,8 @@ public final class ListeningSubscription extends PollingSubscription implements 
     private void poll() {
         try {
             long most = Math.max(1, Math.min(options.commitEvery().toMillis(), LONGEST_POLL_MS));
-            for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(most))) {
+            for (ConsumerRecord<byte[], byte[]> record :
+                    consumer.poll(Duration.ofMillis(most), options.concurrency() > 1)) {
                 OffsetTracker of = progress.computeIfAbsent(record.topicPartition(), p -> new OffsetTracker());
                 of.handedOut(record.offset());
                 inFlight.incrementAndGet();
@@ -192,7 +195,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
 
     private void commit() {
         if (paused && inFlight.get() == 0 && !drains.isEmpty()) {
-            if (commitNow(progress.keySet())) {
+            if (commitNow(OffsetTracker.positions(progress))) {
                 completeDrains();
             }
         } else if (System.nanoTime() - commitAtNanos >= 0 && committing.isDone()) {
@@ -200,7 +203,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
                 committed.clear(); // Otherwise the commit is not retried until another record is done.
             }
             commitAtNanos = System.nanoTime() + options.commitEvery().toNanos();
-            Map<TopicPartition, OffsetAndMetadata> moved = moved(progress.keySet());
+            Map<TopicPartition, OffsetAndMetadata> moved = moved();
             if (!moved.isEmpty()) {
                 moved.forEach((partition, position) -> committed.put(partition, position.offset()));
                 committing = consumer.commitAsync(moved);
@@ -213,9 +216,8 @@ public final class ListeningSubscription extends PollingSubscription implements 
     }
 
     /** Commits synchronously, and returns whether that succeeded. */
-    private boolean commitNow(Collection<TopicPartition> partitions) {
+    private boolean commitNow(Map<TopicPartition, OffsetAndMetadata> positions) {
         try {
-            Map<TopicPartition, OffsetAndMetadata> positions = positions(partitions);
             consumer.commit(positions);
             positions.forEach((partition, position) -> committed.put(partition, position.offset()));
             return true;
@@ -229,70 +231,67 @@ public final class ListeningSubscription extends PollingSubscription implements 
         log.warn("group {}: the offset commit failed, so records may be processed twice: {}", group, e.getMessage());
     }
 
-    private Map<TopicPartition, OffsetAndMetadata> moved(Collection<TopicPartition> partitions) {
-        Map<TopicPartition, OffsetAndMetadata> moved = positions(partitions);
+    private Map<TopicPartition, OffsetAndMetadata> moved() {
+        Map<TopicPartition, OffsetAndMetadata> moved = OffsetTracker.positions(progress);
         moved.entrySet().removeIf(e -> e.getValue().offset() == committed.getOrDefault(e.getKey(), -1L));
         return moved;
     }
 
-    private Map<TopicPartition, OffsetAndMetadata> positions(Collection<TopicPartition> partitions) {
-        Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>();
-        for (TopicPartition partition : partitions) {
-            OffsetTracker of = progress.get(partition);
-            long position = of == null ? -1 : of.position();
-            if (position >= 0) {
-                positions.put(partition, OffsetAndMetadata.of(position));
-            }
-        }
-        return positions;
-    }
-
-    /** Drops the records that have not started, waits for the others, and commits. */
+    /** The next owner would repeat the running calls, so it waits for them, for almost as long as the group allows. */
     @Override
     public void onRevoked(Collection<TopicPartition> partitions) {
-        abandon(partitions);
-        long deadline = System.nanoTime() + LISTENER_TIMEOUT.toNanos();
-        try {
-            for (TopicPartition partition : partitions) {
-                OffsetTracker of = progress.get(partition);
-                if (of != null && !of.awaitListeners(deadline)) {
-                    log.warn(
-                            "group {}: partition {} was revoked, and the listener did not finish its records within {} ms,"
-                                    + " so they will be processed again",
-                            group,
-                            partition,
-                            LISTENER_TIMEOUT.toMillis());
-                }
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        Handover handover = handOver(partitions);
+        if (closing) {
+            finishHandovers();
+            commitNow(handover.lastOffsets.join());
+            return;
         }
-        commitNow(partitions);
-        forget(partitions);
+        consumer.releaseAfter(handover.lastOffsets);
+        if (!handover.lastOffsets.isDone()) {
+            Duration maxPollInterval = consumer.maxPollInterval();
+            long waitMs = maxPollInterval.toMillis() / 10 * 9; // The commit needs the rest.
+            String limit = "within " + waitMs + " ms of the partition's revocation; set a maxPollInterval above "
+                    + maxPollInterval.toMillis() + " ms";
+            context.timer().after(TimeUnit.MILLISECONDS.toNanos(waitMs), () -> handover.giveUp(limit));
+        }
     }
 
     @Override
     public void onLost(Collection<TopicPartition> partitions) {
-        abandon(partitions);
-        forget(partitions);
+        take(partitions).values().forEach(OffsetTracker::abandon);
     }
 
-    private void abandon(Collection<TopicPartition> partitions) {
-        for (TopicPartition partition : partitions) {
-            OffsetTracker of = progress.get(partition);
-            if (of != null) {
-                of.abandon();
-            }
-        }
+    private Handover handOver(Collection<TopicPartition> partitions) {
+        Handover handover = new Handover(group, take(partitions));
+        handovers.removeIf(earlier -> earlier.lastOffsets.isDone());
+        handovers.add(handover);
+        return handover;
     }
 
-    private void forget(Collection<TopicPartition> partitions) {
+    private Map<TopicPartition, OffsetTracker> take(Collection<TopicPartition> partitions) {
+        Map<TopicPartition, OffsetTracker> taken = new HashMap<>(progress);
+        taken.keySet().retainAll(partitions);
         progress.keySet().removeAll(partitions);
         committed.keySet().removeAll(partitions);
+        return taken;
+    }
+
+    /** Waits for the running calls when the subscription closes. */
+    private void finishHandovers() {
+        CompletableFuture.allOf(
+                        handovers.stream().map(handover -> handover.lastOffsets).toArray(CompletableFuture<?>[]::new))
+                .completeOnTimeout(null, LISTENER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
+        String limit = "within " + LISTENER_TIMEOUT.toMillis() + " ms of the close; call drain before close";
+        handovers.forEach(handover -> handover.giveUp(limit));
+        handovers.clear();
     }
 
     private void end() {
         try {
+            if (progress.isEmpty()) { // Otherwise the close revokes partitions, and waits for all calls together.
+                finishHandovers();
+            }
             consumer.close();
         } catch (RuntimeException e) {
             log.warn("group {}: the consumer did not close cleanly", group, e);

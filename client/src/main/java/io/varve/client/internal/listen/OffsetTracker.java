@@ -1,14 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.listen;
 
+import io.varve.client.OffsetAndMetadata;
+import io.varve.client.TopicPartition;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 
 /** Tracks the processed records of one partition during one assignment. <i>Thread-safe.</i> */
 final class OffsetTracker {
+    private final CompletableFuture<Void> idle = new CompletableFuture<>();
     private final TreeSet<Long> open = new TreeSet<>(); // guarded by this, like the fields below
     private long next = -1;
     private int running;
-    private boolean abandoned;
+    private volatile boolean abandoned; // volatile: read without the lock after each call
+
+    /** Returns the offsets to commit, as a new map. Each tracker must have had a record. */
+    static Map<TopicPartition, OffsetAndMetadata> positions(Map<TopicPartition, OffsetTracker> trackers) {
+        Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>();
+        trackers.forEach((partition, tracker) -> positions.put(partition, OffsetAndMetadata.of(tracker.position())));
+        return positions;
+    }
 
     synchronized void handedOut(long offset) {
         open.add(offset);
@@ -24,9 +37,11 @@ final class OffsetTracker {
     }
 
     /** Notes that a listener call has returned or thrown. */
-    synchronized void end() {
-        running--;
-        notifyAll();
+    void end() {
+        synchronized (this) {
+            running--;
+        }
+        completeIfIdle();
     }
 
     synchronized void done(long offset) {
@@ -38,22 +53,26 @@ final class OffsetTracker {
         return open.isEmpty() ? next : open.first();
     }
 
-    /** Prevents further listener calls. */
-    synchronized void abandon() {
-        abandoned = true;
+    /** Prevents further listener calls. The future completes when the running ones have ended. */
+    CompletableFuture<Void> abandon() {
+        synchronized (this) {
+            abandoned = true;
+        }
+        completeIfIdle();
+        return idle;
     }
 
-    synchronized boolean isAbandoned() {
+    boolean isAbandoned() {
         return abandoned;
     }
 
-    /** Waits for listeners that have been called. Returns whether they have returned in time. */
-    synchronized boolean awaitListeners(long deadlineNanos) throws InterruptedException {
-        long left = deadlineNanos - System.nanoTime();
-        while (running > 0 && left > 0) {
-            wait(left / 1_000_000 + 1);
-            left = deadlineNanos - System.nanoTime();
+    private void completeIfIdle() {
+        if (abandoned && isIdle()) {
+            idle.complete(null); // Dependent stages must not run under the lock.
         }
+    }
+
+    synchronized boolean isIdle() {
         return running == 0;
     }
 }
