@@ -7,6 +7,7 @@ import io.varve.client.ErrorDetails;
 import io.varve.client.Outcome;
 import io.varve.client.TopicPartition;
 import io.varve.client.internal.Backoff;
+import io.varve.proto.v1.EvictionCause;
 import io.varve.proto.v1.GroupSubscription;
 import io.varve.proto.v1.HeartbeatRequest;
 import io.varve.proto.v1.HeartbeatResponse;
@@ -302,7 +303,7 @@ public final class MemberCore {
 
     /** Unsubscribes and leaves the group. The application has already given up its partitions. */
     public List<MemberAction> leave(long now) {
-        endMembership();
+        endMembership(HeartbeatRequest.newBuilder());
         subscription = null;
         partitions.clear();
         lost.clear();
@@ -317,7 +318,9 @@ public final class MemberCore {
     /** Returns the actions that are due. */
     private List<MemberAction> pump(long now) {
         if (!memberId.isEmpty() && now - polledAtNanos >= settings.maxPollIntervalNanos()) {
-            endMembership();
+            endMembership(HeartbeatRequest.newBuilder()
+                    .setEvictionCause(EvictionCause.EVICTION_CAUSE_POLL_TIMEOUT)
+                    .setEvictionTimeoutMs(settings.maxPollIntervalNanos() / 1_000_000));
             lose(overdue(now));
         }
         if (!memberId.isEmpty()) {
@@ -352,7 +355,7 @@ public final class MemberCore {
         retryAtNanos = now;
     }
 
-    private void endMembership() {
+    private void endMembership(HeartbeatRequest.Builder leave) {
         if (memberId.isEmpty()) {
             return;
         }
@@ -360,8 +363,7 @@ public final class MemberCore {
             actions.add(new MemberAction.Close(session, false));
             closed();
         }
-        actions.add(new MemberAction.Leave(HeartbeatRequest.newBuilder()
-                .setGroup(settings.group())
+        actions.add(new MemberAction.Leave(leave.setGroup(settings.group())
                 .setMemberId(memberId)
                 .setInstanceId(settings.instanceId())
                 .setMemberEpoch(settings.instanceId().isEmpty() ? LEAVE : LEAVE_STATIC)

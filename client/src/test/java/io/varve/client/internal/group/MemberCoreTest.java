@@ -8,6 +8,7 @@ import io.varve.client.ErrorCode;
 import io.varve.client.ErrorDetails;
 import io.varve.client.Outcome;
 import io.varve.client.TopicPartition;
+import io.varve.proto.v1.EvictionCause;
 import io.varve.proto.v1.GroupPartitions;
 import io.varve.proto.v1.GroupSubscription;
 import io.varve.proto.v1.HeartbeatRequest;
@@ -231,6 +232,20 @@ class MemberCoreTest {
         PartitionChanges changes = core.changes();
         assertThat(changes.lost()).containsExactly(T0);
         assertThat(changes.lossReason()).contains("75000 ms", "maxPollInterval is 60000 ms", "maxPollRecords");
+    }
+
+    @Test
+    void shouldTellTheCoordinatorOfAnOverduePollButNotOfANormalLeave() {
+        core.subscribe(TOPIC, 0);
+        core.answered(1, answer(1, 0), 0);
+        var overdue = ((MemberAction.Leave) core.tick(60_000 * MS).get(1)).heartbeat();
+        assertThat(overdue.getEvictionCause()).isEqualTo(EvictionCause.EVICTION_CAUSE_POLL_TIMEOUT);
+        assertThat(overdue.getEvictionTimeoutMs()).isEqualTo(60_000);
+
+        core.polled(61_000 * MS);
+        var normal = ((MemberAction.Leave) core.leave(62_000 * MS).get(1)).heartbeat();
+        assertThat(normal.getEvictionCause()).isEqualTo(EvictionCause.EVICTION_CAUSE_UNSPECIFIED);
+        assertThat(normal.getEvictionTimeoutMs()).isZero();
     }
 
     @Test
