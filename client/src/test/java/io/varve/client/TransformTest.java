@@ -5,11 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.varve.proto.v1.HeartbeatRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -105,6 +110,68 @@ class TransformTest extends GroupFixture {
                     .hasMessageContainingAll("offset 2 of t-0", "transactionTimeout is 500 ms");
         }
         assertThat(output()).containsExactly("a", "b");
+    }
+
+    @Test
+    void shouldShareItsPartitionsBeforeItHasTransformedTheRecordsOfAPoll() {
+        List<String> sent = sendBacklog();
+        try (Subscription staying = transformSlowly(consumer(), first, () -> !second.isEmpty())) {
+            until(() -> !first.isEmpty());
+            try (Subscription joining = transformSlowly(consumer(), second, () -> true)) {
+                until(() -> staying.stats().done() + joining.stats().done() == sent.size());
+            }
+        }
+
+        assertThat(Stream.concat(first.stream(), second.stream())).containsExactlyInAnyOrderElementsOf(sent);
+        assertThat(output()).containsExactlyInAnyOrderElementsOf(sent);
+    }
+
+    @Test
+    void shouldStayInItsGroupWhileTheRecordsOfAPollTakeLongerThanMaxPollInterval() {
+        List<String> sent = sendBacklog();
+        var builder = consumer().maxPollInterval(Duration.ofSeconds(1));
+        try (Subscription slow = transformSlowly(builder, first, () -> first.size() > 12)) {
+            until(() -> slow.stats().done() == sent.size());
+        }
+
+        assertThat(first).containsExactlyInAnyOrderElementsOf(sent);
+        assertThat(coordinator.heartbeats().stream()
+                        .map(HeartbeatRequest::getMemberId)
+                        .distinct())
+                .hasSize(1);
+    }
+
+    @Test
+    void shouldEndAtARecordThatAloneExceedsMaxPollInterval() {
+        send(0, "slow");
+        try (Subscription subscription = consumer()
+                .maxPollInterval(Duration.ofMillis(300))
+                .transform(
+                        "t",
+                        outputProducer(),
+                        (record, out) -> until(() -> coordinator.members("g").isEmpty()))) {
+            assertThatThrownBy(subscription.ended()::join)
+                    .hasMessageContainingAll("offset 0 of t-0", "maxPollInterval is 300 ms");
+        }
+    }
+
+    private List<String> sendBacklog() {
+        List<String> values = IntStream.range(0, 1_000).mapToObj(i -> "v" + i).toList();
+        for (int i = 0; i < values.size(); i++) {
+            producer.send(ProducerRecord.of("t", "k", values.get(i)).partition(i % 2));
+        }
+        producer.flush();
+        return values;
+    }
+
+    /** Until it becomes fast, the transformer needs 50 s for the records of a poll. */
+    private Subscription transformSlowly(
+            ConsumerBuilder<String, String> builder, List<String> seen, BooleanSupplier isFast) {
+        return builder.transform("t", outputProducer(), (record, out) -> {
+            seen.add(record.value());
+            LockSupport.parkNanos(isFast.getAsBoolean() ? 0 : 100_000_000);
+            out.send(ProducerRecord.of("out", record.value()));
+        });
     }
 
     private Subscription transform(List<String> seen) {

@@ -44,6 +44,7 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
 
     private static final Backoff BACKOFF = Backoff.upToMillis(1000);
     private static final Duration IDLE_POLL = Duration.ofMillis(500);
+    private static final long PROGRESS_INTERVAL_NANOS = 100_000_000;
 
     /** Reasons that are not retriable within a transaction, but do not affect the next one. */
     private static final Set<String> NEXT_MAY_SUCCEED = Set.of(
@@ -67,13 +68,14 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
 
     private @Nullable Transaction<OK, OV> transaction;
     private long commitAtNanos = System.nanoTime();
+    private long progressAtNanos;
     private int failuresInARow;
     private long beganNanos; // of the open transaction
 
     /** After a timeout, this many records get a transaction each. */
     private int singleRecords;
 
-    /** Set if the open transaction has one of those records, and that record alone has used up the timeout. */
+    /** Set if the open transaction has one of those records, and that record alone has exceeded a limit. */
     private @Nullable ErrorDetails tooSlow;
 
     /** The first uncommitted record of each partition that has one. Unlike the group's offsets, it always exists. */
@@ -171,26 +173,29 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
         return new ConsumerRecords<>(Map.of());
     }
 
-    /** Returns false if it has rewound the consumer before the end of the records. */
+    /** Stops early for a rebalance or a close, and rewinds the consumer. Returns false after a failure. */
     private boolean transform(ConsumerRecords<K, V> records) throws Exception {
         Map<TopicPartition, Long> unprocessed = new HashMap<>();
         for (TopicPartition partition : records.partitions()) {
             unprocessed.put(partition, records.records(partition).get(0).offset());
         }
         unprocessed.forEach(rewindTo::putIfAbsent);
+        progressAtNanos = System.nanoTime() + PROGRESS_INTERVAL_NANOS;
         for (TopicPartition partition : records.partitions()) {
             for (ConsumerRecord<K, V> record : records.records(partition)) {
+                long now = System.nanoTime();
+                boolean stops = closing || isRebalancing(now);
                 // A slow transformer commits within one poll's records, or its transaction would time out.
-                if (transaction != null && (closing || System.nanoTime() - commitAtNanos >= 0)) {
+                if (transaction != null && (stops || now - commitAtNanos >= 0)) {
                     unprocessed.put(partition, record.offset());
                     if (!commit(unprocessed)) {
                         return false;
                     }
                 }
-                Transaction<OK, OV> open = closing ? null : begin();
+                Transaction<OK, OV> open = stops ? null : begin();
                 if (open == null) {
                     rewind();
-                    return false;
+                    return stops;
                 }
                 if (singleRecords > 0) {
                     transformAlone(record, open);
@@ -221,19 +226,31 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
         callTransformer(record, open);
         commitAtNanos = System.nanoTime();
         long tookNanos = commitAtNanos - startNanos;
-        if (tookNanos >= timeoutNanos / 10 * 9) { // The commit needs the rest.
+        long pollNanos = consumer.maxPollInterval().toNanos();
+        boolean leftGroup = tookNanos >= pollNanos;
+        if (leftGroup || tookNanos >= timeoutNanos / 10 * 9) { // The commit needs the rest.
+            String setting = leftGroup ? "maxPollInterval" : "transactionTimeout";
             tooSlow = new ErrorDetails(
                     ErrorCode.FAILED_PRECONDITION,
                     "INVALID_TRANSACTION_TIMEOUT",
                     "the record at offset " + record.offset() + " of " + record.topicPartition() + " took "
-                            + TimeUnit.NANOSECONDS.toMillis(tookNanos) + " ms to transform, but transactionTimeout is "
-                            + TimeUnit.NANOSECONDS.toMillis(timeoutNanos) + " ms",
-                    "raise transactionTimeout on the output's ProducerBuilder",
+                            + TimeUnit.NANOSECONDS.toMillis(tookNanos) + " ms to transform, but " + setting + " is "
+                            + TimeUnit.NANOSECONDS.toMillis(leftGroup ? pollNanos : timeoutNanos) + " ms",
+                    "raise " + setting + " on the " + (leftGroup ? "ConsumerBuilder" : "output's ProducerBuilder"),
                     false,
                     Outcome.NOT_APPLIED,
                     Map.of(),
                     null);
         }
+    }
+
+    /** One poll's records can take longer than maxPollInterval, and much longer than a new member should wait. */
+    private boolean isRebalancing(long now) {
+        if (now - progressAtNanos < 0) {
+            return false;
+        }
+        progressAtNanos = now + PROGRESS_INTERVAL_NANOS;
+        return consumer.reportProgress();
     }
 
     /** Repeating the same records in one transaction would time out again. */
@@ -279,8 +296,12 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
             open.commitOffsets(offsets, consumer.groupMetadata());
             commitUntilKnown(open);
         } catch (VarveException e) {
-            survive(e, "the transaction is aborted, and its records will be transformed again");
-            if (System.nanoTime() - beganNanos >= timeoutNanos) {
+            long openNanos = System.nanoTime() - beganNanos;
+            String slow = openNanos >= consumer.maxPollInterval().toNanos()
+                    ? " after more than maxPollInterval"
+                    : openNanos >= timeoutNanos ? " after more than the output's transactionTimeout" : "";
+            survive(e, "the transaction is aborted" + slow + ", and its records will be transformed again");
+            if (!slow.isEmpty()) {
                 afterTimeout();
             }
             abortAndRewind();
