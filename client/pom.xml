@@ -11,10 +11,6 @@
   <artifactId>varve-client</artifactId>
   <name>Varve: client</name>
 
-  <properties>
-    <opentelemetry.version>1.68.0</opentelemetry.version>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.varve</groupId>

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 public final class Spans {
     private static final Logger log = LoggerFactory.getLogger(Spans.class);
 
-    public static final Tracing.ProcessSpan NONE = new Tracing.ProcessSpan() {
+    private static final Tracing.ProcessSpan NONE = new Tracing.ProcessSpan() {
         @Override
         public void failed(Throwable failure) {}
 

@@ -12,7 +12,6 @@ import io.varve.client.errors.SchemaRegistryUnavailableException;
 import io.varve.client.errors.SerializationException;
 import io.varve.client.internal.Backoff;
 import io.varve.client.internal.Errors;
-import io.varve.client.internal.Spans;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -56,9 +55,7 @@ public final class ListenerInvoker<K, V> {
         void failed(Throwable failure);
 
         /** Starts the span of an attempt. */
-        default Tracing.ProcessSpan trace(ConsumerRecord<?, ?> record) {
-            return Spans.NONE;
-        }
+        Tracing.ProcessSpan trace(ConsumerRecord<?, ?> record);
     }
 
     /** @param deadLetters null if there is no dead-letter topic */

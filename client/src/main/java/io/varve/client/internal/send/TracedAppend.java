@@ -8,7 +8,9 @@ import io.varve.client.Tracing;
 import io.varve.client.VarveException;
 import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.Spans;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +33,9 @@ final class TracedAppend {
 
     /** Returns the future for the application, which completes after the spans have ended. */
     CompletableFuture<RecordMetadata> endWith(CompletableFuture<RecordMetadata> result) {
+        if (Arrays.stream(started).allMatch(Objects::isNull)) {
+            return result;
+        }
         CompletableFuture<RecordMetadata> future = new CompletableFuture<>();
         var unused = result.whenComplete((last, failure) -> {
             VarveException error = failure == null ? null : ClientContext.asVarveException(failure);
