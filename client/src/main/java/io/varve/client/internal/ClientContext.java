@@ -2,6 +2,7 @@
 package io.varve.client.internal;
 
 import io.varve.client.ErrorCode;
+import io.varve.client.Subscription;
 import io.varve.client.Tracing;
 import io.varve.client.VarveException;
 import io.varve.client.errors.InterruptException;
@@ -106,6 +107,9 @@ public final class ClientContext implements AutoCloseable {
         throwIfClosed();
         open.add(part);
         components.opened(part, group);
+        if (part instanceof Subscription subscription) {
+            ExitWarning.opened(subscription, group);
+        }
     }
 
     /** Leaves the closing of a component to the subscription that owns it. */
@@ -116,6 +120,9 @@ public final class ClientContext implements AutoCloseable {
     public void closed(AutoCloseable part) {
         open.remove(part);
         components.closed(part);
+        if (part instanceof Subscription subscription) {
+            ExitWarning.closed(subscription);
+        }
     }
 
     public void throwIfClosed() {
@@ -179,18 +186,21 @@ public final class ClientContext implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        for (AutoCloseable part : open) {
-            try {
-                part.close();
-            } catch (Exception e) {
-                throw new IllegalStateException(
-                        "could not close a producer, consumer or subscription of the client", e);
-            }
-        }
+        // Subscriptions come first, because a listener that is still running may use one of the producers.
+        open.stream().filter(Subscription.class::isInstance).forEach(ClientContext::closePart);
+        open.stream().filter(part -> !(part instanceof Subscription)).forEach(ClientContext::closePart);
         components.close();
         cluster.close();
         connections.close();
         timer.close();
         callbacks.shutdown();
+    }
+
+    private static void closePart(AutoCloseable part) {
+        try {
+            part.close();
+        } catch (Exception e) {
+            throw new IllegalStateException("could not close a producer, consumer or subscription of the client", e);
+        }
     }
 }
