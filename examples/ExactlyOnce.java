@@ -36,9 +36,11 @@ public class ExactlyOnce {
             customer.seek(INVOICES, customer.endOffsets(List.of(INVOICES)).get(INVOICES)); // skip earlier runs
             placeOrders(client);
 
-            Throwable failure =
-                    startBilling(client, "tea").ended().handle((none, e) -> e).join();
-            System.out.println("billing failed: " + failure.getCause().getMessage());
+            try {
+                startBilling(client, "tea").await();
+            } catch (IllegalStateException failure) {
+                System.out.println("billing failed: " + failure.getMessage());
+            }
 
             try (Subscription restarted = startBilling(client, "nothing")) {
                 for (int received = 0; received < 3 && !restarted.ended().isDone(); ) {

@@ -33,6 +33,7 @@ public class PublishSubscribe {
                 for (String sale : SALES) {
                     producer.sendSync(ProducerRecord.of(TOPIC, sale));
                 }
+                // A service would wait with billing.await(), as Service.java does.
                 billed.await();
                 shipped.await();
             }

@@ -45,7 +45,7 @@ public class WorkQueue {
                     Subscription postmaster = client.queueConsumer(Serde.string(), Serde.string())
                             .group("example-postmaster")
                             .listen("dlq." + QUEUE, WorkQueue::report)) {
-                SETTLED.await();
+                SETTLED.await(); // A service would wait with mailers.await(), as Service.java does.
             }
         }
     }

@@ -4,7 +4,12 @@ package io.varve.it.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.client.Consumer;
+import io.varve.client.OffsetAndMetadata;
+import io.varve.client.TopicPartition;
+import io.varve.client.VarveClient;
 import io.varve.it.process.Commands;
+import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -42,6 +47,34 @@ class ShadedClientIT {
             }
             """;
 
+    private static final String TELEMETRY = """
+            import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+            import io.opentelemetry.api.trace.Span;
+            import io.opentelemetry.sdk.OpenTelemetrySdk;
+            import io.varve.client.*;
+            import java.util.concurrent.CompletableFuture;
+
+            public class Traced {
+                public static void main(String[] args) {
+                    var sdk = OpenTelemetrySdk.builder().build();
+                    var registry = new SimpleMeterRegistry();
+                    var seen = new CompletableFuture<String>();
+                    Span request = sdk.getTracer("shop").spanBuilder("request").startSpan();
+                    try (var client = VarveClient.builder().bootstrap("localhost:7171")
+                                    .tracing(OpenTelemetryTracing.of(sdk)).build();
+                            var scope = request.makeCurrent()) {
+                        new VarveClientMetrics(client).bindTo(registry);
+                        client.admin().createTopic(NewTopic.of("traced", 1)).join();
+                        client.producer().build().sendSync(ProducerRecord.of("traced", new byte[1]));
+                        client.consumer().group("traced").startFrom(Start.EARLIEST)
+                                .listen("traced", record -> seen.complete(Span.current().getSpanContext().getTraceId()));
+                        System.out.print(seen.join().equals(request.getSpanContext().getTraceId()) + " "
+                                + registry.get("varve.client.producer.records.sent").functionCounter().count());
+                    }
+                }
+            }
+            """;
+
     @RegisterExtension
     static final LocalCluster CLUSTER = new LocalCluster();
 
@@ -73,7 +106,50 @@ class ShadedClientIT {
         assertThat(run("RoundTrip", program, libraries("avro|jackson"))).isEqualTo("true");
     }
 
+    @Test
+    void shouldTraceAndCountWithTheApplicationsOwnLibraries() throws Exception {
+        List<String> both = libraries("opentelemetry-(api|co|sdk)[a-z]*|micrometer");
+
+        assertThat(run("Traced", TELEMETRY, both)).isEqualTo("true 1.0");
+    }
+
+    @Test
+    void shouldRunTheServiceExampleUntilItIsStoppedAndThenCommit() throws Exception {
+        Process service = start("Service", Files.readString(SOURCES.resolve("examples/Service.java")), List.of());
+        try (BufferedReader output = service.inputReader(UTF_8)) {
+            assertThat(output.readLine()).startsWith("listening to example-greetings");
+            CLUSTER.varve().ok("produce", "example-greetings", "hello");
+            assertThat(output.readLine()).isEqualTo("received: hello");
+            service.toHandle().destroy();
+            service.waitFor();
+        } finally {
+            service.destroyForcibly();
+        }
+
+        assertThat(directory.resolve("err")).content().doesNotContain("subscription");
+        try (VarveClient client =
+                        VarveClient.builder().bootstrap(CLUSTER.bootstrap()).build();
+                Consumer<byte[], byte[]> member =
+                        client.consumer().group("example-greeters").build()) {
+            TopicPartition partition = TopicPartition.of("example-greetings", 0);
+            assertThat(member.committed(List.of(partition)))
+                    .extractingByKey(partition)
+                    .extracting(OffsetAndMetadata::offset)
+                    .isEqualTo(1L);
+        }
+    }
+
     private String run(String name, String text, List<String> moreJars) throws Exception {
+        Process program = start(name, text, moreJars);
+        String printed = new String(program.getInputStream().readAllBytes(), UTF_8);
+
+        assertThat(program.waitFor())
+                .as(Files.readString(directory.resolve("err")))
+                .isZero();
+        return printed;
+    }
+
+    private Process start(String name, String text, List<String> moreJars) throws IOException {
         Path source = directory.resolve(name + ".java");
         Files.writeString(source, text.replace("localhost:7171", CLUSTER.bootstrap()));
         String classPath = Stream.of(
@@ -83,16 +159,10 @@ class ShadedClientIT {
 
         int compiled = ToolProvider.getSystemJavaCompiler()
                 .run(null, null, null, "-cp", classPath, "-d", directory.toString(), source.toString());
-        Process program = new ProcessBuilder(Commands.JAVA, "-cp", classPath + File.pathSeparator + directory, name)
+        assertThat(compiled).isZero();
+        return new ProcessBuilder(Commands.JAVA, "-cp", classPath + File.pathSeparator + directory, name)
                 .redirectError(directory.resolve("err").toFile())
                 .start();
-        String printed = new String(program.getInputStream().readAllBytes(), UTF_8);
-
-        assertThat(compiled).isZero();
-        assertThat(program.waitFor())
-                .as(Files.readString(directory.resolve("err")))
-                .isZero();
-        return printed;
     }
 
     @Test
