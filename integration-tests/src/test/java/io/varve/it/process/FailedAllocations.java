@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 
 /**
  * Finds failed allocations in the nodes' logs. It searches each line only once, because the soak asks every ten seconds,
- * and searching an hour's logs costs as much CPU time as all its clients use. Confined to one thread.
+ * and searching 90 minutes of logs that often costs as much CPU time as all its clients use. Confined to one thread.
  */
 final class FailedAllocations {
     private static final Pattern FAILURE =
