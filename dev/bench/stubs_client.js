@@ -4,8 +4,9 @@ const { once } = require("node:events");
 const fs = require("node:fs");
 const { setTimeout } = require("node:timers/promises");
 const { promisify } = require("node:util");
-const { connect } = require("connect");
+const grpc = require("@grpc/grpc-js");
 const { Kafka, Partitioners, logLevel } = require("kafkajs");
+const { OPTIONS, PubSubService } = require("varve_client");
 
 const job = JSON.parse(process.argv[3]);
 const { topic } = job;
@@ -13,6 +14,8 @@ const kafka = new Kafka({ brokers: job.servers.split(","), logLevel: logLevel.NO
 const now = () => (performance.timeOrigin + performance.now()) / 1000;
 const printP99 = (latencies) =>
   console.log(latencies.sort((a, b) => a - b)[Math.floor(latencies.length * 0.99)] * 1000);
+
+const connect = () => new PubSubService(process.env.VARVE_ADDRESS, grpc.credentials.createInsecure(), OPTIONS);
 
 async function varveSender() {
   const varve = connect();

@@ -2,6 +2,7 @@
 """The Python clients of dev/bench/stubs: stubs_client.py produce|consume JOB. stubs_client.js does the same."""
 
 import json
+import os
 import queue
 import sys
 import time
@@ -9,12 +10,18 @@ from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from types import SimpleNamespace
 
-from connect import connect
+import grpc
 from kafka import KafkaConsumer, KafkaProducer
 from varve.v1 import pubsub_service_pb2 as pb
+from varve.v1.pubsub_service_pb2_grpc import PubSubServiceStub
+from varve_client import OPTIONS
 
 Batch = list[tuple[bytes, bytes]]
 job = SimpleNamespace(**json.loads(sys.argv[2]))
+
+
+def connect() -> PubSubServiceStub:
+    return PubSubServiceStub(grpc.insecure_channel(os.environ["VARVE_ADDRESS"], OPTIONS))
 
 
 def varve_sender() -> Callable[[Batch], None]:

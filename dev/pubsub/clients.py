@@ -4,50 +4,41 @@
 import asyncio
 import itertools
 import os
-import signal
+import queue
 import sys
-import threading
-from collections.abc import Callable
-from typing import TypeVar
 
 import grpc
-from connect import connect
 from varve.v1 import pubsub_service_pb2 as pb
 from varve.v1.pubsub_service_pb2_grpc import PubSubServiceStub
+from varve_client import Publisher, stop_on_signal
 
 REPEAT = (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.RESOURCE_EXHAUSTED, grpc.StatusCode.DEADLINE_EXCEEDED)
-Response = TypeVar("Response")
-
-
-def repeat(method: Callable[..., Response], request: object) -> Response:
-    while True:
-        try:
-            return method(request, timeout=60)
-        except grpc.RpcError as error:
-            if error.code() not in REPEAT:
-                raise
-            print(f"repeating after {error.code().name}: {error.details()}", file=sys.stderr, flush=True)
 
 
 def produce(topic: str, name: str) -> None:
     """Prints each acknowledged record as the examples print a consumed one. SIGTERM ends it between two requests."""
-    ended = threading.Event()
-    signal.signal(signal.SIGTERM, lambda *_: ended.set())
-    varve = connect()
-    token = repeat(varve.OpenPublisher, pb.OpenPublisherRequest(topic=topic)).token
+    ended, publisher = stop_on_signal(), Publisher(topic)
     for first in itertools.count(step=20):
         # Every tenth record has no key. The next request follows at once, so that a kill usually interrupts one.
         keys = {n: f"{name}-{n % 31}".encode() if n % 10 else None for n in range(first, first + 20)}
         records = [pb.Record(key=key, value=f"{name}-{n}".encode()) for n, key in keys.items()]
-        response = repeat(varve.Publish, pb.PublishRequest(topic=topic, token=token, records=records))
-        if response.failed:
-            sys.exit(f"records were refused: {response}")
-        for record, result in zip(records, response.results, strict=True):
+        for record, result in zip(records, publisher.publish(records), strict=True):
             print(f"{result.partition}:{result.offset} {record.key.decode()} {record.value.decode()}")
         sys.stdout.flush()
-        token = response.token
         if ended.is_set():
             return
+
+
+def acknowledge(topic: str, count: str) -> None:
+    """Acknowledges so many records one by one on a single stream, and fails if that stream does."""
+    requests: queue.SimpleQueue[pb.ConsumeRequest | None] = queue.SimpleQueue()
+    requests.put(pb.ConsumeRequest(group=topic, topics=[topic]))
+    with grpc.insecure_channel(os.environ["VARVE_ADDRESS"]) as channel:
+        for response in PubSubServiceStub(channel).Consume(iter(requests.get, None)):
+            for record in response.records:
+                requests.put(pb.ConsumeRequest(ack=pb.ConsumeAck(topic=topic, offset=record.offset)))
+                if record.offset + 1 == int(count):
+                    requests.put(None)
 
 
 async def stall(topic: str, count: str, ack_timeout_ms: str, *addresses: str) -> None:
@@ -79,5 +70,7 @@ async def stall(topic: str, count: str, ack_timeout_ms: str, *addresses: str) ->
 if __name__ == "__main__":
     if sys.argv[1] == "produce":
         produce(*sys.argv[2:])
+    elif sys.argv[1] == "acknowledge":
+        acknowledge(*sys.argv[2:])
     else:
         asyncio.run(stall(*sys.argv[2:]))

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.security;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.varve.client.NewQueue;
 import io.varve.client.NewTopic;
 import io.varve.client.OffsetAndMetadata;
 import io.varve.it.process.Commands;
@@ -15,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -30,10 +33,13 @@ class GrpcExamplesIT {
     private static final Path SOURCES = Path.of(System.getProperty("varve.sources"));
     private static final Duration DEADLINE = Duration.ofMinutes(2);
 
-    /** More than two requests' worth, with empty lines and text that is not ASCII. */
+    /** More than one request's worth, and more than a batch's for each partition, with empty lines and text that is not ASCII. */
     private static final List<String> LINES = IntStream.rangeClosed(1, 1_100)
-            .mapToObj(number -> number % 97 == 0 ? "" : "café order " + number)
+            .mapToObj(number -> number % 97 == 0 ? "" : "café order " + number + "x".repeat(1_000))
             .toList();
+
+    /** It exceeds a channel's default limit of 4 MiB. */
+    private static final String LARGE = "x".repeat(5_000_000);
 
     @TempDir
     private static Path directory;
@@ -51,76 +57,126 @@ class GrpcExamplesIT {
     }
 
     @Test
-    void shouldPublishConsumeAndAcknowledgeInPython() throws IOException {
+    void shouldPublishConsumeAndWorkInPython() throws IOException {
         Commands.assumed("grpc_python_plugin");
-        String python = "/usr/bin/python3"; // Debian's, which sees Debian's packages
-        check("python", List.of(python, built("python/publish.py")), List.of(python, built("python/consume.py")));
+        // Debian's Python sees Debian's packages.
+        check(new Examples("python", program -> List.of("/usr/bin/python3", built("python/" + program + ".py"))));
     }
 
     @Test
-    void shouldPublishConsumeAndAcknowledgeInNode() throws IOException {
+    void shouldPublishConsumeAndWorkInNode() throws IOException {
         Commands.assumed("npm");
-        check("node", List.of("node", built("node/publish.js")), List.of("node", built("node/consume.js")));
+        check(new Examples("node", program -> List.of("node", built("node/" + program + ".js"))));
     }
 
     /** Compiling gRPC for Go takes more than a minute. */
     @Test
     @Tag("release")
-    void shouldPublishConsumeAndAcknowledgeInGo() throws IOException {
+    void shouldPublishConsumeAndWorkInGo() throws IOException {
         Commands.assumed("protoc-gen-go-grpc");
-        check("go", List.of(built("go/example"), "publish"), List.of(built("go/example"), "consume"));
+        check(new Examples("go", program -> List.of(built("go/example"), program)));
     }
 
-    /** The language is also the name of the user, the topic and the group. */
-    private static void check(String language, List<String> publish, List<String> consume) throws IOException {
-        Commands.run(List.of(SOURCES + "/dev/checks/build-grpc-examples", directory.toString(), language));
-        node.password(language, SecureNode.PASSWORD);
-        node.allow(language, "WRITE TOPIC " + language, "READ TOPIC " + language, "READ GROUP " + language);
-        node.admin
-                .admin()
-                .createTopic(NewTopic.of(language, 3, 1).config("max.message.bytes", 100_000))
-                .join();
-        Path password = Files.writeString(directory.resolve("password"), SecureNode.PASSWORD + "\r\n");
-        Map<String, String> login = Map.of(
-                "VARVE_ADDRESS", node.files.bootstrap(),
-                "VARVE_CA", node.certificates.ca().toString(),
-                "VARVE_USER", language,
-                "VARVE_PASSWORD_FILE", password.toString());
+    private static void check(Examples examples) throws IOException {
+        String user = examples.language();
+        Commands.run(List.of(SOURCES + "/dev/checks/build-grpc-examples", directory.toString(), user));
+        node.password(user, SecureNode.PASSWORD);
+        Files.writeString(directory.resolve("password"), SecureNode.PASSWORD + "\r\n");
+        checkConsumer(examples, createTopic(user, user + "-lines", 3, 100_000));
+        checkWorker(examples, createTopic(user, user + "-jobs", 1, 6_000_000));
 
-        Path large = Files.writeString(directory.resolve("large"), "x".repeat(200_000) + "\n");
-        assertThatThrownBy(() -> Commands.run(with(publish, language, large.toString()), login))
+        Files.writeString(directory.resolve("password"), "wrong");
+        assertThatThrownBy(() -> examples.publish(user + "-lines", "line"))
+                .hasMessageMatching("(?is).*unauthenticated.*")
+                .hasMessageNotContaining("retrying");
+    }
+
+    private static void checkConsumer(Examples examples, String topic) throws IOException {
+        assertThatThrownBy(() -> examples.publish(topic, "x".repeat(200_000)))
                 .hasMessageContaining("1 records were refused: ");
-        Path lines = Files.writeString(directory.resolve("lines"), String.join("\r\n", LINES));
-        assertThat(Commands.run(with(publish, language, lines.toString()), login))
+        assertThat(examples.publish(topic, String.join("\r\n", LINES)))
                 .contains("published " + LINES.size() + " records");
 
-        Path output = directory.resolve(language + ".out");
-        ProcessBuilder consumer = new ProcessBuilder(with(consume, language, language))
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .redirectOutput(output.toFile());
-        consumer.environment().putAll(login);
-        try (Daemon running = new Daemon(consumer.start())) {
-            await().atMost(DEADLINE).until(() -> !running.process().isAlive() || committed(language) == LINES.size());
-            assertThat(List.of(Files.readString(output).split("\n")))
-                    .map(line -> line.replaceFirst("^[012]:\\d+ ", ""))
-                    .containsExactlyInAnyOrderElementsOf(IntStream.range(0, LINES.size())
-                            .mapToObj(index -> (index + 1) + " " + LINES.get(index))
-                            .toList());
-            assertThat(committed(language)).isEqualTo(LINES.size());
-        }
+        assertThat(examples.printedUntilStopped("consume", topic, LINES.size()))
+                .map(line -> line.replaceFirst("^[012]:\\d+ ", ""))
+                .containsExactlyInAnyOrderElementsOf(IntStream.range(0, LINES.size())
+                        .mapToObj(index -> (index + 1) + " " + LINES.get(index))
+                        .toList());
+        assertThat(node.admin.admin().groups().listOffsets(topic).join().values().stream()
+                        .mapToLong(OffsetAndMetadata::offset)
+                        .sum())
+                .as("the committed offsets after a graceful stop")
+                .isEqualTo(LINES.size());
     }
 
-    private static long committed(String group) {
-        return node.admin.admin().groups().listOffsets(group).join().values().stream()
-                .mapToLong(OffsetAndMetadata::offset)
-                .sum();
+    private static void checkWorker(Examples examples, String topic) throws IOException {
+        node.admin.admin().queues().create(NewQueue.of(topic, topic)).join();
+        examples.publish(topic, "first\n\n" + LARGE);
+
+        assertThat(examples.printedUntilStopped("work", topic, 2))
+                .map(line -> line.replace(LARGE, "LARGE"))
+                .containsExactly("0:0 1 first", "0:2 3 LARGE");
+        await().atMost(DEADLINE)
+                .untilAsserted(() -> assertThat(node.admin
+                                .admin()
+                                .queues()
+                                .describe(topic)
+                                .join()
+                                .lag())
+                        .hasValue(0));
+    }
+
+    /** The topic's group or queue has the same name. */
+    private static String createTopic(String user, String topic, int partitions, int maxMessageBytes) {
+        node.allow(user, "WRITE TOPIC " + topic, "READ TOPIC " + topic, "READ GROUP " + topic);
+        node.admin
+                .admin()
+                .createTopic(NewTopic.of(topic, partitions, 1).config("max.message.bytes", maxMessageBytes))
+                .join();
+        return topic;
     }
 
     private static String built(String file) {
         return directory.resolve("examples/grpc").resolve(file).toString();
     }
 
-    private static List<String> with(List<String> command, String... arguments) {
-        return Stream.concat(command.stream(), Stream.of(arguments)).toList();
+    /** The programs of one language, which is also the name of their user. */
+    private record Examples(String language, Function<String, List<String>> programs) {
+        String publish(String topic, String text) throws IOException {
+            Path file = Files.writeString(directory.resolve("input"), text);
+            return Commands.run(command("publish", topic, file.toString()), environment());
+        }
+
+        /** Runs a consumer or a worker until it has printed so many lines, and stops it with SIGTERM. */
+        List<String> printedUntilStopped(String program, String topic, int lines) throws IOException {
+            Path output = directory.resolve(topic + ".out");
+            ProcessBuilder builder = new ProcessBuilder(command(program, topic, topic))
+                    .redirectError(ProcessBuilder.Redirect.INHERIT)
+                    .redirectOutput(output.toFile());
+            builder.environment().putAll(environment());
+            try (Daemon running = new Daemon(builder.start())) {
+                Process process = running.process();
+                await().atMost(DEADLINE)
+                        .until(() -> !process.isAlive()
+                                || Files.readAllLines(output, ISO_8859_1).size() >= lines);
+                process.destroy();
+                assertThat(Commands.endsWithin(process, DEADLINE)).isTrue();
+                assertThat(process.exitValue()).isZero();
+            }
+            return Files.readAllLines(output);
+        }
+
+        private List<String> command(String program, String... arguments) {
+            return Stream.concat(programs.apply(program).stream(), Stream.of(arguments))
+                    .toList();
+        }
+
+        private Map<String, String> environment() {
+            return Map.of(
+                    "VARVE_ADDRESS", node.files.bootstrap(),
+                    "VARVE_CA", node.certificates.ca().toString(),
+                    "VARVE_USER", language,
+                    "VARVE_PASSWORD_FILE", directory.resolve("password").toString());
+        }
     }
 }
