@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.OptionalInt;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Reads a small text file that a person names, in the encodings that editors, shells and spreadsheets save. Stateless. */
 public final class InputFile {
@@ -42,14 +43,12 @@ public final class InputFile {
     }
 
     private static String text(byte[] bytes, String file) {
-        String start = new String(bytes, 0, Math.min(bytes.length, 4), StandardCharsets.ISO_8859_1);
-        if (start.equals("PK\3\4") || start.startsWith("\u00d0\u00cf") || start.startsWith("\u001f\u008b")) {
-            throw CommandFailure.usage(
-                    file + " is a workbook or an archive, not a text file", "export or unpack it as text first");
-        }
         String text;
         try {
-            text = charset(start).newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+            text = charset(bytes, file, null)
+                    .newDecoder()
+                    .decode(ByteBuffer.wrap(bytes))
+                    .toString();
         } catch (CharacterCodingException e) {
             text = new String(bytes, Charset.forName("windows-1252"));
         }
@@ -57,12 +56,25 @@ public final class InputFile {
         return text.replaceAll("[\ufeff\u001a]", "").replaceAll("\\r\\n?", "\n");
     }
 
-    private static Charset charset(String start) {
+    /**
+     * Detects the encoding from the first four bytes, and refuses a workbook or an archive.
+     *
+     * @param declared the encoding of a file without a byte-order mark, or null to detect a form of Unicode
+     */
+    public static Charset charset(byte[] bytes, String file, @Nullable Charset declared) {
+        String start = new String(bytes, 0, Math.min(bytes.length, 4), StandardCharsets.ISO_8859_1);
+        if (start.equals("PK\3\4") || start.equals("\u00d0\u00cf\u0011\u00e0") || start.startsWith("\u001f\u008b")) {
+            throw CommandFailure.usage(
+                    file + " is a workbook or an archive, not a text file", "export or unpack it as text first");
+        }
         if (start.equals("\u00ff\u00fe\0\0") || start.equals("\0\0\u00fe\u00ff")) {
             return Charset.forName("UTF-32");
         }
         if (start.startsWith("\u00ff\u00fe") || start.startsWith("\u00fe\u00ff")) {
             return StandardCharsets.UTF_16;
+        }
+        if (declared != null && !start.startsWith("\u00ef\u00bb\u00bf")) {
+            return declared;
         }
         return switch (start.indexOf(0)) {
             case 0 -> StandardCharsets.UTF_16BE;

@@ -74,6 +74,12 @@ class VarveCommandTest {
             consume t --from @1h            | USAGE | @-1h for an hour ago
             produce t -H novalue            | USAGE | the header 'novalue' is not KEY=VALUE
             produce t -f %q                 | USAGE | unknown field %q in an input format
+            produce t v --key-field id      | USAGE | a VALUE cannot be combined with --key-field
+            produce t -f jsonl --key-field id | USAGE | use -f objects for ordinary JSON Lines
+            produce t --encoding latin1     | USAGE | --encoding applies only to -f csv and -f objects
+            produce t --types n=number      | USAGE | --types applies only to CSV
+            produce t -f csv --separator ab | USAGE | --separator must be one character
+            produce t -f tsv                | USAGE | use -f csv, which also reads tabs
             produce t -z brotli             | USAGE | brotli
             consume t --from yesterday      | USAGE | 'yesterday' is not a position
             consume t -F --to 5             | USAGE | --follow cannot be combined with --to 5

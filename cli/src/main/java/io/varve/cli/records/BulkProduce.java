@@ -45,6 +45,8 @@ final class BulkProduce {
     private final long startNanos = System.nanoTime();
     // volatile: written by the signal handler, and read by the sending thread
     private volatile boolean stopped;
+    // volatile: written by the sending thread, and read by the producer's
+    private volatile String unit = "record ";
 
     BulkProduce(
             Console console,
@@ -87,7 +89,8 @@ final class BulkProduce {
             for (RecordSource.InputRecord next = source.next();
                     next != null && !stopped && failure.get() == null;
                     next = source.next()) {
-                number++;
+                unit = next.line() > 0 ? "line " : "record ";
+                number = next.line() > 0 ? next.line() : number + 1;
                 long size = Reading.length(next.key()) + Reading.length(next.value());
                 send(template.of(next), number, size, input.name());
                 sentBytes += size + 1;
@@ -107,7 +110,7 @@ final class BulkProduce {
             return new CommandFailure(
                     ExitStatus.USAGE,
                     "INVALID_RECORD",
-                    "record " + number + " of " + input.name() + ": " + e.getMessage(),
+                    unit + number + " of " + input.name() + ": " + e.getMessage(),
                     "");
         }
         return null;
@@ -147,7 +150,7 @@ final class BulkProduce {
         if (error != null) {
             // Report the record that made its batch fail. The others have its error as their cause.
             if (!(error.getCause() instanceof VarveException)) {
-                failure.compareAndSet(null, ProduceCommand.failureOf(number, error, source));
+                failure.compareAndSet(null, ProduceCommand.failureOf(unit + number, error, source));
             }
         } else if (stored != null) {
             acknowledged.incrementAndGet();

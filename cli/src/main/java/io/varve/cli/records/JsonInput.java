@@ -54,10 +54,13 @@ final class JsonInput implements RecordSource {
     private static final Set<String> HEADER_FIELDS = Set.of("key", "value", "valueBase64");
 
     private final JsonParser json;
+    private final String objectsCommand;
     private boolean inArray;
     private long number;
 
-    JsonInput(InputStream in) throws IOException {
+    /** @param objectsCommand the command that sends the same input with {@code -f objects} */
+    JsonInput(InputStream in, String objectsCommand) throws IOException {
+        this.objectsCommand = objectsCommand;
         JsonFactory factory = JsonFactory.builder()
                 .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
                 .streamReadConstraints(StreamReadConstraints.builder()
@@ -108,7 +111,8 @@ final class JsonInput implements RecordSource {
                 bytes(from, "value"),
                 partition.isMissingNode() ? partitionOf(from.path("log")) : (Integer) partition.intValue(),
                 timestampOf(from),
-                headers(from.path("headers")));
+                headers(from.path("headers")),
+                0);
     }
 
     private void checkFields(JsonNode object, Set<String> known) throws IOException {
@@ -199,8 +203,12 @@ final class JsonInput implements RecordSource {
     }
 
     private InvalidInputException invalid(String what) {
+        // After the first record, the other command would send records twice.
         return new InvalidInputException(
                 "record " + number + ": " + what,
-                "use the format that varve consume -o jsonl and varve debug dump-records print");
+                number > 1
+                        ? "use the format that varve consume -o jsonl and varve debug dump-records print"
+                        : "-f jsonl reads the output of varve consume -o jsonl; to send each JSON object as a value,"
+                                + " optionally with --key-field NAME, run: " + objectsCommand);
     }
 }

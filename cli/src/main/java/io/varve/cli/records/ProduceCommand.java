@@ -19,7 +19,6 @@ import io.varve.client.TopicDescription;
 import io.varve.client.VarveClient;
 import io.varve.client.VarveException;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,13 +36,15 @@ import picocli.CommandLine.Parameters;
         name = "produce",
         description = {
             "Write records to a topic.",
-            "The command sends one VALUE, or each line of a file or of standard input. Without --schema, it sends the bytes unchanged, so a carriage return is part of the record."
+            "The command sends one VALUE, or each line of a file or of standard input. By default, it sends the bytes unchanged, so a carriage return is part of the record."
                     + " The exit code is 0 only if every record was acknowledged (with --acks 0: sent).",
         },
         footer = {
             "  varve produce orders -k order-1 -H source=web '{\"id\":1}'",
             "  # Send each line of a file as a record.",
             "  varve produce logs --from-file /var/log/syslog",
+            "  # Send each row of a CSV file as a JSON object, with a key.",
+            "  varve produce orders -f csv --key-field id --from-file orders.csv",
             "  # Read tab-separated keys and values.",
             "  printf 'k1\\tv1\\n' | varve produce orders -f '%%k\\t%%v\\n'",
             "  # Encode JSON with a registered schema.",
@@ -116,13 +117,8 @@ public final class ProduceCommand extends ClientCommand {
             description = "Read records from this file, or from standard input if FILE is - (default: standard input).")
     private @Nullable Path file;
 
-    @Option(
-            names = {"-f", "--format"},
-            paramLabel = "FORMAT|jsonl",
-            description =
-                    "How to split the input into records: a format with the fields listed below, or jsonl for the output of `varve consume -o jsonl`"
-                            + " and `varve debug dump-records` (default: '%%v\\n', one record per line).")
-    private @Nullable String format;
+    @Mixin
+    private InputOptions formats = new InputOptions();
 
     @Option(
             names = {"-z", "--compression"},
@@ -150,14 +146,14 @@ public final class ProduceCommand extends ClientCommand {
         schemas.check();
         Supplier<Instant> dueTimes = delay.dueTimes();
         boolean single = value != null || tombstone;
-        InputFormat lines = isJson() ? InputFormat.LINES : inputFormat();
+        formats.check(spec());
         List<Header> parsedHeaders =
                 headers.stream().map(ProduceCommand::header).toList();
         try (RecordInput input = single ? RecordInput.none() : RecordInput.open(file, console());
                 VarveClient client = connection.client(console())) {
             checkTopic(client);
             RecordEncoder encoder =
-                    schemas.encoder(new AdminCalls(console(), connection, client), !single && format == null);
+                    schemas.encoder(new AdminCalls(console(), connection, client), !single && formats.countsLines());
             Producer<byte[], byte[]> producer = client.producer()
                     .acks(acks)
                     .compression(codec)
@@ -169,18 +165,13 @@ public final class ProduceCommand extends ClientCommand {
                 ProducerRecord<byte[], byte[]> record = template.of(bytes(value));
                 return sendOne(producer, encoder == null ? record : encoder.encode(record));
             }
-            InputStream stream = encoder == null ? input.stream() : encoder.flushingWhenIdle(input.stream());
-            RecordSource source =
-                    isJson() ? new JsonInput(stream) : lines.read(stream, notice -> noteInput(input, notice));
+            RecordSource source = formats.source(
+                    spec(),
+                    encoder == null ? input : input.through(encoder.flushingWhenIdle(input.stream())),
+                    schemas,
+                    notice -> note(input.name() + ": " + notice));
             new BulkProduce(console(), producer, template, acks, encoder).run(source, input);
             return ExitStatus.OK.code();
-        }
-    }
-
-    /** Prints a notice about the input, unless its lines are read as JSON, where a carriage return or a byte-order mark is harmless. */
-    private void noteInput(RecordInput input, String notice) {
-        if (!schemas.encodesValues() || format != null) {
-            note(input.name() + ": " + notice);
         }
     }
 
@@ -200,27 +191,13 @@ public final class ProduceCommand extends ClientCommand {
     /** Checks that a single record on the command line is not combined with other input, and that a tombstone has a key. */
     private void checkSingle() {
         String what = tombstone ? "--tombstone" : "a VALUE";
-        String other = tombstone && value != null
-                ? "a VALUE"
-                : file != null ? "--from-file" : format != null ? "--format" : null;
+        String other = tombstone && value != null ? "a VALUE" : file != null ? "--from-file" : formats.given();
         if ((value != null || tombstone) && other != null) {
             throw CommandFailure.usage(what + " cannot be combined with " + other, "omit one of them");
         }
         if (tombstone && key == null) {
             throw CommandFailure.usage(
                     "--tombstone needs the key to delete", "add -k KEY, as in -k order-1 --tombstone");
-        }
-    }
-
-    private boolean isJson() {
-        return format != null && format.matches("jsonl?");
-    }
-
-    private InputFormat inputFormat() {
-        try {
-            return format == null ? InputFormat.LINES : InputFormat.parse(format);
-        } catch (InvalidFormatException e) {
-            throw CommandFailure.usage(String.valueOf(e.getMessage()), "see varve produce --help");
         }
     }
 
@@ -246,8 +223,8 @@ public final class ProduceCommand extends ClientCommand {
     }
 
     /** Converts the error of one record to a failure that names the record's number and source. */
-    static CommandFailure failureOf(long number, VarveException error, String source) {
+    static CommandFailure failureOf(String place, VarveException error, String source) {
         CommandFailure failure = Failures.of(error);
-        return failure.withMessage("record " + Long.toString(number) + " of " + source + ": " + failure.message());
+        return failure.withMessage(place + " of " + source + ": " + failure.message());
     }
 }

@@ -51,6 +51,15 @@ record RecordInput(InputStream stream, String name, long sizeBytes) implements A
         }
     }
 
+    /** Returns whether this is a file that can be read twice. On macOS, a file under /dev/fd shares its position with each reader. */
+    boolean canReopen() {
+        return sizeBytes > 0 && !name.matches("/dev/(stdin|fd/.*)");
+    }
+
+    RecordInput through(InputStream wrapper) {
+        return new RecordInput(wrapper, name, sizeBytes);
+    }
+
     @Override
     public void close() throws IOException {
         stream.close();

@@ -41,7 +41,7 @@ final class RecordParse {
 
     RecordSource.InputRecord record() throws IOException {
         read(true);
-        return new RecordSource.InputRecord(key, value, partition, timestampMillis, headers);
+        return new RecordSource.InputRecord(key, value, partition, timestampMillis, headers, 0);
     }
 
     private Header header() throws IOException {

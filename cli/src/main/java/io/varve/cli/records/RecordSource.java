@@ -17,13 +17,19 @@ interface RecordSource {
      *
      * @param partition null where the input names none
      * @param timestampMillis null where the input names none
+     * @param line the line on which the record begins, or 0 where the format does not count lines
      */
     record InputRecord(
             byte @Nullable [] key,
             byte @Nullable [] value,
             @Nullable Integer partition,
             @Nullable Long timestampMillis,
-            List<Header> headers) {}
+            List<Header> headers,
+            long line) {
+        static InputRecord ofLine(long line, byte @Nullable [] key, byte[] value) {
+            return new InputRecord(key, value, null, null, List.of(), line);
+        }
+    }
 
     /** Creates a header. NullAway cannot see from the compiled class that the value may be null. */
     @SuppressWarnings("NullAway")

@@ -60,7 +60,7 @@ record ResumeHint(
     }
 
     /** Formats the selected options for a shell. No option holds a secret, so all can be printed. */
-    private static String options(CommandSpec of, Predicate<String> keeps) {
+    static String options(CommandSpec of, Predicate<String> keeps) {
         StringBuilder text = new StringBuilder();
         for (OptionSpec option : of.commandLine().getParseResult().matchedOptionsSet()) {
             if (!keeps.test(option.longestName())) {

@@ -5,6 +5,9 @@ import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.schema.ValueEncoder;
 import io.varve.cli.schema.VersionName;
+import java.io.IOException;
+import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -30,6 +33,8 @@ final class SchemaOptions {
     @Option(names = "--key-message-type", paramLabel = "NAME", description = "The same for --key-schema.")
     private String keyMessage = "";
 
+    private @Nullable ValueEncoder values;
+
     void check() {
         if (valueSchema == null && !valueMessage.isEmpty()) {
             throw CommandFailure.usage("--message-type needs a schema", "add --schema SUBJECT");
@@ -43,18 +48,26 @@ final class SchemaOptions {
         return valueSchema != null;
     }
 
+    boolean encodesKeys() {
+        return keySchema != null;
+    }
+
+    /** Gives the JSON types of each field of a value: those in the schema that {@link #encoder} has fetched, or else string. */
+    Function<String, Set<String>> fieldTypes() throws IOException {
+        return values == null ? field -> Set.of("string") : values.fieldTypes();
+    }
+
     /** Returns null if the records are to be sent unchanged. */
     @Nullable
     RecordEncoder encoder(AdminCalls calls, boolean readsLines) {
-        return keySchema == null && valueSchema == null
+        values = valueSchema == null ? null : new ValueEncoder(calls, VersionName.parse(valueSchema), valueMessage);
+        return keySchema == null && values == null
                 ? null
                 : new RecordEncoder(
                         keySchema == null
                                 ? null
                                 : new ValueEncoder(calls, VersionName.parse(keySchema), keyMessage)::encode,
-                        valueSchema == null
-                                ? null
-                                : new ValueEncoder(calls, VersionName.parse(valueSchema), valueMessage)::encode,
+                        values == null ? null : values::encode,
                         readsLines);
     }
 }

@@ -5,15 +5,22 @@ import static io.varve.cli.schema.SchemaCommand.word;
 import static io.varve.proto.v1.SchemaServiceGrpc.getEncodeValuesMethod;
 import static io.varve.proto.v1.SchemaServiceGrpc.getGetSchemaVersionMethod;
 
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.proto.v1.EncodeValuesRequest;
 import io.varve.proto.v1.EncodedValue;
 import io.varve.proto.v1.GetSchemaVersionRequest;
+import io.varve.proto.v1.Schema;
 import io.varve.proto.v1.SchemaType;
 import io.varve.proto.v1.SchemaVersion;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Converts JSON to the wire format, with the version that a name stood for at the start. Confined to one thread. */
@@ -21,6 +28,7 @@ public final class ValueEncoder {
     private final AdminCalls calls;
     private final VersionName name;
     private final String messageType;
+    private final Schema schema;
     private final @Nullable JsonValidation validation;
 
     /** @param messageType empty for the first message of a Protobuf schema */
@@ -30,6 +38,7 @@ public final class ValueEncoder {
         this.calls = calls;
         this.name = VersionName.of(version);
         this.messageType = messageType;
+        this.schema = version.getSchema();
         if (!messageType.isEmpty() && type != SchemaType.SCHEMA_TYPE_PROTOBUF) {
             throw CommandFailure.usage(
                     "a message type needs a Protobuf schema, but " + name + " is " + word(type), "omit the option");
@@ -44,6 +53,14 @@ public final class ValueEncoder {
 
     private static SchemaVersion get(AdminCalls calls, GetSchemaVersionRequest.Builder request) {
         return calls.call(getGetSchemaVersionMethod(), request.build()).getVersion();
+    }
+
+    /** Gives the JSON types of each top-level field. It gives none for Protobuf, which accepts numbers and booleans as strings. */
+    public Function<String, Set<String>> fieldTypes() throws IOException {
+        JsonNode parsed = new ObjectMapper()
+                .enable(JsonParser.Feature.ALLOW_COMMENTS)
+                .readTree(schema.getType() == SchemaType.SCHEMA_TYPE_PROTOBUF ? "{}" : schema.getText());
+        return field -> FieldTypes.of(parsed, field);
     }
 
     /** Returns one result for each value. */

@@ -123,6 +123,23 @@ class CliIT {
     }
 
     @Test
+    void shouldEncodeCsvRowsWithTheTypesOfTheSchema() throws IOException {
+        String schema = """
+                {"type":"record","name":"Row","fields":[{"name":"zip","type":"string"},{"name":"n","type":["null","long"]}]}""";
+        inProcess.ok("topic", "create", topic);
+        inProcess.ok("schema", "create", topic, write(schema.getBytes(UTF_8)).toString());
+        byte[] csv = "zip;n\r\n01;7\r\n\r\n2;\r\n3;many\r\n".getBytes(UTF_8);
+
+        Varve.Ended produced =
+                inProcess.feed(csv, "produce", topic, "-f", "csv", "--key-field", "zip", "--schema", topic);
+
+        assertThat(produced.exitCode()).as(produced.err()).isEqualTo(2);
+        assertThat(produced.err()).contains("2 records acknowledged", "line 5 of standard input", "many");
+        assertThat(inProcess.text("consume", topic, "--decode", "-f", "%k=%v "))
+                .isEqualTo("01={\"zip\":\"01\",\"n\":7} 2={\"zip\":\"2\",\"n\":null} ");
+    }
+
+    @Test
     void shouldCopyATopicExactly() throws IOException {
         inProcess.ok("topic", "create", topic, "-p", "2");
         inProcess.ok("produce", topic, "-k", "@nobody", "-H", "at=@home", "@team");

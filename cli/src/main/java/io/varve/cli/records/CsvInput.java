@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.records;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** Converts each row of a CSV table to a JSON object. A type is never inferred from a cell, so 007 stays a string. Confined to one thread. */
+final class CsvInput implements RecordSource {
+    private static final Pattern NUMBER = Pattern.compile("-?(0|[1-9]\\d*)(\\.\\d+)?([eE][-+]?\\d+)?");
+    private static final Pattern MAYBE_THOUSANDS = Pattern.compile("-?[1-9]\\d{0,2}\\.\\d{3}");
+    private static final String NUMBER_OR_DATE = "-?\\d[\\d.,:/ TZ+-]*";
+    private static final String RENAME = "name all columns with --columns A,B,C --header-line ";
+
+    private final CsvRows rows;
+    private final CsvOptions options;
+    private final Consumer<String> notices;
+    private final @Nullable List<String> header;
+    private final long headerLine;
+    private final List<String> names;
+    /** For each column, the names of the JSON types that it may have. */
+    private final List<Set<String>> types = new ArrayList<>();
+
+    private @Nullable List<String> previous;
+    private long laterRows;
+
+    /** @param schemaTypes gives the types of a column that {@code --types} does not name */
+    CsvInput(TextInput text, CsvOptions options, Function<String, Set<String>> schemaTypes, Consumer<String> notices)
+            throws IOException {
+        this.options = options;
+        this.notices = notices;
+        rows = new CsvRows(text, options.separator(), options.headerLine);
+        header = options.columns.isEmpty() || options.headerLine > 0 ? rows.next() : null;
+        headerLine = rows.line();
+        names = (header != null && options.columns.isEmpty() ? header : options.columns)
+                .stream().map(String::strip).toList();
+        Set<String> seen = new HashSet<>();
+        for (String name : names) {
+            if (options.columns.isEmpty() && options.headerLine == 0 && name.matches(NUMBER_OR_DATE)) {
+                throw new InvalidInputException(
+                        "line " + headerLine + " may not be a header, because '" + name + "' is a number or a date",
+                        "add --header-line " + headerLine + " if it is, or else name the columns with --columns A,B,C");
+            }
+            if (!name.isEmpty() && !seen.add(name)) {
+                throw new InvalidInputException("two columns are named '" + name + "'", RENAME + headerLine);
+            }
+            CsvOptions.Type given = options.types.get(name);
+            types.add(given == null ? schemaTypes.apply(name) : Set.of(given.word(), "null"));
+        }
+        for (String name : options.types.keySet()) {
+            if (!names.isEmpty() && !seen.contains(name)) {
+                throw new InvalidInputException(
+                        "'" + name + "' is not among the columns: "
+                                + String.join(", ", names).replaceAll("(, )+$", ""),
+                        "check --types, or skip a title with --header-line N");
+            }
+        }
+    }
+
+    @Override
+    public @Nullable InputRecord next() throws IOException {
+        List<String> cells = rows.next();
+        for (; cells != null && cells.equals(header); cells = rows.next()) {
+            notices.accept("skipped line " + rows.line() + ", which repeats the header");
+        }
+        if (cells == null) {
+            if (previous != null && previous.get(0).matches("(?i)(grand )?(totals?|sum):?")) {
+                notices.accept("the last row may be a row of totals, but it is sent as a record");
+            }
+            return null;
+        }
+        if (cells.size() != names.size()) {
+            throw misfit(
+                    "has " + cells.size() + (cells.size() == 1 ? " cell" : " cells") + " instead of " + names.size(),
+                    "give each row one cell for each column, and quote a cell that contains the separator");
+        }
+        ByteArrayOutputStream value = new ByteArrayOutputStream();
+        try (JsonGenerator json = ObjectInput.JSON.createGenerator(value)) {
+            json.writeStartObject();
+            for (int i = 0; i < cells.size(); i++) {
+                if (!names.get(i).isEmpty()) {
+                    write(json, names.get(i), types.get(i), cells.get(i));
+                } else if (!cells.get(i).isEmpty()) {
+                    throw misfit("has a value in column " + (i + 1) + ", which has no name", RENAME + headerLine);
+                }
+            }
+            json.writeEndObject();
+        }
+        if (previous != null && ++laterRows == 1 && mayBeUnits(previous, cells)) {
+            notices.accept("the first row may hold units or a second header, but it is sent as a record");
+        }
+        previous = cells;
+        return InputRecord.ofLine(rows.line(), null, value.toByteArray());
+    }
+
+    /** Returns whether the first row has no number, and has text above a number of the second. */
+    private static boolean mayBeUnits(List<String> first, List<String> second) {
+        return first.stream().noneMatch(cell -> cell.matches(NUMBER_OR_DATE))
+                && IntStream.range(0, first.size())
+                        .anyMatch(i -> !first.get(i).isEmpty() && second.get(i).matches(NUMBER_OR_DATE));
+    }
+
+    /** A cell that fits none of the schema's types remains a string, which the schema accepts, as for a date, or refuses in its own terms. */
+    private void write(JsonGenerator json, String name, Set<String> allowed, String cell) throws IOException {
+        if (cell.isEmpty() && allowed.contains("null")) {
+            json.writeNullField(name);
+        } else if (allowed.contains("string")) {
+            json.writeStringField(name, cell);
+        } else if (allowed.contains("number")
+                && NUMBER.matcher(withPoint(name, cell)).matches()) {
+            json.writeFieldName(name);
+            json.writeNumber(withPoint(name, cell));
+        } else if (allowed.contains("boolean") && cell.toLowerCase(Locale.ROOT).matches("true|false")) {
+            json.writeBooleanField(name, Boolean.parseBoolean(cell));
+        } else if (options.types.containsKey(name)) {
+            throw allowed.contains("number")
+                    ? invalidCell(name, cell, "is not a number", numberHint(cell))
+                    : invalidCell(name, cell, "is not true or false", "correct it, or omit the type");
+        } else if (!cell.isEmpty()) {
+            json.writeStringField(name, cell);
+        }
+    }
+
+    /** Returns the cell with a decimal point in place of a decimal comma. */
+    private String withPoint(String name, String cell) throws IOException {
+        if (options.decimalMark == CsvOptions.DecimalMark.COMMA) {
+            return cell.contains(".") ? "" : cell.replace(',', '.');
+        }
+        // Spreadsheets write semicolons in the countries where a point separates thousands.
+        if (options.decimalMark == null
+                && rows.separator() == ';'
+                && MAYBE_THOUSANDS.matcher(cell).matches()) {
+            throw invalidCell(name, cell, "may have a thousands separator", "remove it, or add --decimal-mark point");
+        }
+        return cell;
+    }
+
+    private String numberHint(String cell) {
+        boolean comma = options.decimalMark == CsvOptions.DecimalMark.COMMA;
+        return NUMBER.matcher(cell.replace(',', '.')).matches()
+                ? (comma ? "if the point" : "if the comma") + " is a decimal mark, use --decimal-mark "
+                        + (comma ? "point" : "comma") + "; otherwise remove it"
+                : "write it as in " + (comma ? "-1234,5" : "-1234.5") + ", or omit the type to send it as a string";
+    }
+
+    private InvalidInputException invalidCell(String name, String cell, String problem, String hint) {
+        return new InvalidInputException(
+                "line %d: '%.40s' in column '%s' %s".formatted(rows.line(), cell, name, problem), hint);
+    }
+
+    private InvalidInputException misfit(String problem, String hint) {
+        boolean maybeTitle = previous == null && header != null;
+        return new InvalidInputException(
+                "line " + rows.line() + " " + problem,
+                (maybeTitle
+                                ? "if line " + headerLine + " is a title, add --header-line " + rows.line()
+                                        + "; otherwise "
+                                : "")
+                        + hint);
+    }
+}
