@@ -8,13 +8,18 @@ import static org.awaitility.Awaitility.await;
 
 import com.hivemq.client.mqtt.datatypes.MqttQos;
 import com.hivemq.client.mqtt.mqtt5.Mqtt5Client;
+import io.varve.client.Admin;
 import io.varve.client.Consumer;
+import io.varve.client.ListedOffset;
 import io.varve.client.NewQueue;
 import io.varve.client.NewTopic;
+import io.varve.client.OffsetAndMetadata;
 import io.varve.client.ProducerRecord;
 import io.varve.client.RecordMetadata;
+import io.varve.client.SchemaSerdes;
 import io.varve.client.Serde;
 import io.varve.client.Start;
+import io.varve.client.Subscription;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
 import io.varve.testkit.MockConsumer;
@@ -31,7 +36,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.jar.JarFile;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -148,6 +156,99 @@ class TestKitIT {
 
         assertThat(RestSchemas.register(server.schemaRegistryUrl(), "orders-value", "long"))
                 .isEqualTo(1);
+    }
+
+    @Test
+    @VarveCluster(topics = "orders")
+    void shouldKeepARunningListenerReceivingWhenItIsEmptied(VarveServer server) {
+        try (VarveClient application =
+                VarveClient.builder().bootstrap(server.bootstrap()).build()) {
+            List<String> received = new CopyOnWriteArrayList<>();
+            Subscription listener = application
+                    .consumer(Serde.string(), Serde.string())
+                    .group("billing")
+                    .startFrom(Start.EARLIEST)
+                    .listen("orders", record -> received.add(record.value()));
+
+            checkRounds(server, application, received);
+
+            assertThat(listener.ended()).isNotDone();
+        }
+        server.empty();
+        assertThat(server.client().admin().listTopics().join()).isEmpty();
+    }
+
+    @Test
+    @VarveCluster(topics = "orders")
+    void shouldKeepARunningWorkerReceivingWhenItIsEmptied(VarveServer server) {
+        try (VarveClient application =
+                VarveClient.builder().bootstrap(server.bootstrap()).build()) {
+            List<String> received = new CopyOnWriteArrayList<>();
+            Subscription worker = application
+                    .queueConsumer(Serde.string(), Serde.string())
+                    .group("shippers")
+                    .listen("orders", delivery -> received.add(delivery.record().value()));
+
+            checkRounds(server, application, received);
+
+            assertThat(worker.ended()).isNotDone();
+        }
+        server.empty();
+        assertThat(server.client().admin().listTopics().join()).isEmpty();
+    }
+
+    @Test
+    @VarveCluster(topics = "orders")
+    void shouldDeleteEverythingAlthoughAnAbandonedConsumerIsStillAMember(VarveClient client, VarveServer server) {
+        client.producer().build().sendSync(ProducerRecord.of("orders", new byte[1]));
+        Map<String, Object> configs = Map.of(
+                "bootstrap.servers", server.kafkaBootstrap(),
+                "group.id", "billing",
+                "group.protocol", "consumer",
+                "auto.offset.reset", "earliest",
+                "enable.auto.commit", false);
+        try (var abandoned = new KafkaConsumer<>(configs, new StringDeserializer(), new StringDeserializer())) {
+            abandoned.subscribe(List.of("orders"));
+            assertThat(abandoned.poll(DEADLINE)).hasSize(1);
+
+            server.empty();
+
+            assertThat(server.client().admin().listTopics().join()).isEmpty();
+        }
+    }
+
+    /** Each round is a test of one application that keeps running. The second one also kills the node. */
+    private static void checkRounds(VarveServer server, VarveClient application, List<String> received) {
+        Admin admin = application.admin();
+        admin.createTopic(NewTopic.of("totals", 1).config("cleanup.policy", "compact"))
+                .join();
+        Serde<String> json =
+                SchemaSerdes.forValues(application.schemaRegistry()).json(Serde.string(), "{}");
+        var orders = application.producer(Serde.string(), Serde.string()).build();
+        var totals = application.producer(Serde.string(), json).build();
+        TopicPartition total = TopicPartition.of("totals", 0);
+        for (int round = 0; round < 3; round++) {
+            String order = "order " + round;
+            orders.sendSync(ProducerRecord.of("orders", order));
+            totals.sendSync(ProducerRecord.of("totals", "ann", "1"));
+            admin.groups()
+                    .alterOffsets("checker", Map.of(total, OffsetAndMetadata.of(1)))
+                    .join();
+            await().atMost(DEADLINE).until(() -> received.contains(order));
+            if (round == 1) {
+                server.kill(1);
+            }
+
+            server.empty();
+
+            Admin fresh = server.client().admin();
+            assertThat(fresh.listOffsets(Map.of(ORDERS, Start.EARLIEST, total, Start.EARLIEST))
+                            .join()
+                            .values())
+                    .extracting(ListedOffset::offset)
+                    .containsOnly(round + 1L);
+            assertThat(fresh.groups().listOffsets("checker").join()).isEmpty();
+        }
     }
 
     @Test

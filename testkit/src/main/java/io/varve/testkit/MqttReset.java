@@ -40,7 +40,9 @@ final class MqttReset {
 
     /** A cluster creates the default topic and route by itself only once. */
     static void restoreDefaultRoute(Admin admin) {
-        admin.createTopic(NewTopic.of("mqtt", 6)).join();
+        if (admin.listTopics().join().stream().noneMatch(topic -> topic.name().equals("mqtt"))) {
+            admin.createTopic(NewTopic.of("mqtt", 6)).join();
+        }
         admin.mqtt().forceRoute("#", "mqtt", MqttRoute.Direction.BOTH).join();
     }
 

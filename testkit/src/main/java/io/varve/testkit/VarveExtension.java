@@ -92,9 +92,10 @@ final class VarveExtension implements BeforeEachCallback, AfterEachCallback, Par
             for (Loan loan : loans) {
                 if (loan.shape().equals(shape) && loans.remove(loan)) {
                     try {
-                        loan.server().empty();
-                        // MQTT leaves its default topic, and no test may depend on which test ran before it.
-                        if (!MqttReset.exists(loan.server().client().admin().mqtt())) {
+                        // MQTT and a running listener leave topics, and no test may depend on which test ran before it.
+                        if (loan.server().reset()
+                                && !MqttReset.exists(
+                                        loan.server().client().admin().mqtt())) {
                             return loan;
                         }
                         loan.server().close();

@@ -5,11 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.varve.client.Admin;
 import io.varve.client.AdminQueues;
+import io.varve.client.DeleteRecordsResult;
 import io.varve.client.GroupListing;
 import io.varve.client.Listed;
 import io.varve.client.MirrorLink;
 import io.varve.client.QueueListing;
 import io.varve.client.TopicListing;
+import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
 import io.varve.client.VarveException;
 import io.varve.client.errors.GroupIdNotFoundException;
@@ -22,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -214,8 +217,18 @@ public final class VarveServer implements AutoCloseable {
      *
      * <p>If MQTT was used, it also deletes all routes, sessions and retained messages, and leaves an empty topic
      * {@code mqtt} with the default route.
+     *
+     * <p>While another client in this JVM has an open subscription to these nodes, as in a cached Spring context, its
+     * application still needs what it has set up. The topics, schemas, queues and the groups with members then remain,
+     * and this method {@linkplain #deleteRecords deletes their records}, so that the application receives those of the
+     * next test.
      */
     public synchronized void empty() {
+        var unused = reset();
+    }
+
+    /** Implements {@link #empty}, and returns false if a running application has kept its topics. */
+    synchronized boolean reset() {
         restart();
         closeClient();
         Admin admin = client().admin();
@@ -226,17 +239,60 @@ public final class VarveServer implements AutoCloseable {
         List<MirrorLink> links = admin.mirrors().list().join();
         links.forEach(
                 link -> admin.mirrors().pause(link.name(), List.of()).join()); // It would create its topics again.
-        deleteQueues(admin.queues());
+        boolean inUse = RunningListeners.exist(admin);
+        if (!inUse) {
+            deleteQueues(admin.queues());
+        }
         for (GroupListing group : admin.groups().list().join().all()) {
-            admin.groups().removeAllMembers(group.group()).join();
-            admin.groups().delete(group.group()).join();
+            if (!inUse || !RunningListeners.isInUse(group)) {
+                admin.groups().removeAllMembers(group.group()).join();
+                admin.groups().delete(group.group()).join();
+            }
         }
         for (TopicListing topic : admin.listTopics().join()) {
-            admin.deleteTopic(topic.name()).join();
+            if (!inUse || isMirror(topic.name(), links)) {
+                admin.deleteTopic(topic.name()).join();
+            }
         }
         links.forEach(link -> admin.mirrors().delete(link.name()).join());
+        if (inUse) {
+            deleteRecords();
+        }
         if (usedMqtt) {
             MqttReset.restoreDefaultRoute(admin);
+        }
+        return !inUse;
+    }
+
+    /** A link cannot be deleted before its mirror topics. */
+    private static boolean isMirror(String name, List<MirrorLink> links) {
+        return links.stream()
+                .flatMap(link -> link.topics().stream())
+                .anyMatch(topic -> topic.name().equals(name) && topic.state() != MirrorLink.TopicState.PROMOTED);
+    }
+
+    /**
+     * Deletes the records of all topics except the schema registry's, and keeps everything else. Offsets continue where
+     * they were. A listener still processes the records that it has already fetched.
+     *
+     * @throws VarveException if a partition has no leader, or is a mirror
+     */
+    public synchronized void deleteRecords() {
+        Admin admin = client().admin();
+        Map<TopicPartition, Long> ends = new HashMap<>();
+        for (TopicListing topic : admin.listTopics().join()) {
+            boolean holdsSchemas = admin.describeTopic(topic.name()).join().configs().stream()
+                    .anyMatch(config -> config.name().equals("schema.registry") && !config.isDefault());
+            for (int partition = 0; partition < topic.partitions() && !holdsSchemas; partition++) {
+                ends.put(TopicPartition.of(topic.name(), partition), Long.MAX_VALUE);
+            }
+        }
+        if (!ends.isEmpty()) {
+            for (DeleteRecordsResult result : admin.deleteRecords(ends).join()) {
+                if (result.error().isPresent()) {
+                    throw result.error().get();
+                }
+            }
         }
     }
 
