@@ -47,6 +47,7 @@
     <module>client-shaded</module>
     <module>testkit</module>
     <module>testcontainers</module>
+    <module>spring-boot-starter</module>
     <module>integration-tests</module>
   </modules>
 
@@ -787,6 +788,7 @@
             <includes>
               <include>src/*/java/**/*.java</include>
               <include>examples/*.java</include>
+              <include>examples/spring-boot/src/*/java/**/*.java</include>
             </includes>
             <!-- It also orders the imports, and removes unused ones. -->
             <palantirJavaFormat>

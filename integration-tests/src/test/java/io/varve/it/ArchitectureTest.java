@@ -71,6 +71,7 @@ class ArchitectureTest {
             Map.entry("simulation", plus(CORES, "broker", "client", "mirror", "tiering", "node")),
             Map.entry("testkit", List.of("record", "client")),
             Map.entry("testcontainers", List.of()),
+            Map.entry("spring", List.of("client", "testcontainers")),
             Map.entry("cli", List.of("proto", "client"))));
 
     /** Every module that has it on its class path may format sizes with this class. */

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Programs that were written against the released client and test kit still compile and link. The file holds the API of the latest release. When a release is
+ * Programs that were written against the released client, test kit and starter still compile and link. The file holds the API of the latest release. When a release is
  * cut, {@code -Dupdate-released-api} adds what is new to it.
  */
 @Tag("slow")
@@ -29,8 +29,10 @@ public class ReleasedApiTest {
     void shouldKeepTheReleasedApi() throws IOException {
         SortedSet<String> current = ApiSignatures.of(new ClassFileImporter()
                         .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-                        .withImportOption(location -> !location.contains("/internal/"))
-                        .importPackages("io.varve.client", "io.varve.testkit", "io.varve.testcontainers")
+                        .withImportOption(
+                                location -> !location.contains("/internal/") && !location.contains("/autoconfigure/"))
+                        .importPackages(
+                                "io.varve.client", "io.varve.testkit", "io.varve.testcontainers", "io.varve.spring")
                         .stream()
                         .<Class<?>>map(JavaClass::reflect)
                         .toList());

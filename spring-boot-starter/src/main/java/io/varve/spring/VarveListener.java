@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.spring;
+
+import io.varve.client.Order;
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+/**
+ * Passes the records of topics to a bean's method, as a member of a consumer group. The method returns void, and has one
+ * parameter: the value, or a {@link io.varve.client.ConsumerRecord}. A record is committed after the method has
+ * returned, and retried if it throws. The string attributes may contain placeholders such as {@code ${billing.topic}}.
+ */
+@Documented
+@Target(ElementType.METHOD)
+@Retention(RetentionPolicy.RUNTIME)
+public @interface VarveListener {
+    /** The topics. An element may be a comma-separated list. */
+    String[] topics();
+
+    /** The consumer group. */
+    String group();
+
+    /** The name in {@link VarveListeners} and in the health details. The default is {@code BEAN.METHOD}. */
+    String id() default "";
+
+    /** The number of threads that call the method. */
+    String concurrency() default "1";
+
+    /** Which records those threads process in order. */
+    Order orderedBy() default Order.PARTITION;
+
+    /** An existing topic that receives a record after its last retry. Without one, that record stops the listener. */
+    String deadLetterTopic() default "";
+}

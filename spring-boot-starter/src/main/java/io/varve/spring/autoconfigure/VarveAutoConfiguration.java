@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.spring.autoconfigure;
+
+import io.micrometer.core.instrument.binder.MeterBinder;
+import io.opentelemetry.api.OpenTelemetry;
+import io.varve.client.OpenTelemetryTracing;
+import io.varve.client.Producer;
+import io.varve.client.Tracing;
+import io.varve.client.VarveClient;
+import io.varve.client.VarveClientMetrics;
+import io.varve.spring.VarveConnectionDetails;
+import io.varve.spring.VarveListeners;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.config.DependencyDescriptor;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Fallback;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Scope;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.env.Environment;
+
+/** Provides a client, producers and listeners. A {@link VarveClient} bean of the application replaces the client. */
+@AutoConfiguration(afterName = "org.springframework.boot.opentelemetry.autoconfigure.OpenTelemetrySdkAutoConfiguration")
+@EnableConfigurationProperties(VarveProperties.class)
+@Import(HealthConfiguration.class)
+public final class VarveAutoConfiguration {
+    private final VarveProperties properties;
+
+    /** The producers by their declared type. Closing the client flushes and closes them. */
+    private final Map<String, Producer<?, ?>> producers = new ConcurrentHashMap<>();
+
+    VarveAutoConfiguration(VarveProperties properties) {
+        this.properties = properties;
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
+    VarveClient varveClient(
+            ObjectProvider<VarveConnectionDetails> connections,
+            ObjectProvider<Tracing> tracing,
+            Environment environment) {
+        VarveConnectionDetails connection =
+                connections.getIfAvailable(() -> new PropertiesConnectionDetails(properties));
+        try {
+            VarveClient.Builder builder = VarveClient.builder()
+                    .bootstrap(connection.getBootstrap())
+                    .rack(properties.rack())
+                    .requestTimeout(properties.requestTimeout());
+            Optional.ofNullable(properties.clientId())
+                    .or(() -> Optional.ofNullable(environment.getProperty("spring.application.name")))
+                    .ifPresent(builder::clientId);
+            Optional.ofNullable(connection.getTls()).ifPresent(builder::tls);
+            Optional.ofNullable(connection.getCredentials()).ifPresent(builder::credentials);
+            tracing.ifAvailable(builder::tracing);
+            return builder.build();
+        } catch (IllegalArgumentException e) {
+            throw new StartupException(
+                    "The Varve client cannot be created: " + e.getMessage() + ".",
+                    "Correct the properties varve.bootstrap, varve.request-timeout, varve.tls or varve.login.",
+                    e);
+        }
+    }
+
+    /** Gives each injection point the shared producer for its type arguments, unless the application declares one. */
+    @Bean(destroyMethod = "")
+    @Fallback
+    @Scope(BeanDefinition.SCOPE_PROTOTYPE)
+    Producer<?, ?> varveProducer(DependencyDescriptor injectionPoint, VarveClient client, BeanFactory beans) {
+        ResolvableType type = injectionPoint.getResolvableType().as(Producer.class);
+        VarveProperties.Producer settings = properties.producer();
+        Serdes serdes = new Serdes(beans);
+        var builder = client.producer(serdes.of(type.getGeneric(0)), serdes.of(type.getGeneric(1)))
+                .acks(settings.acks())
+                .compression(settings.compression())
+                .linger(settings.linger())
+                .deliveryTimeout(settings.deliveryTimeout())
+                .bufferMemory(settings.bufferMemory().toBytes())
+                .maxBlock(settings.maxBlock());
+        try {
+            return producers.computeIfAbsent(type.toString(), name -> builder.build());
+        } catch (IllegalArgumentException e) {
+            throw new StartupException(
+                    "The Varve producer cannot be created: " + e.getMessage() + ".",
+                    "Correct the properties under varve.producer.",
+                    e);
+        }
+    }
+
+    @Bean
+    VarveListeners varveListeners() {
+        return new VarveListeners(
+                properties.listener().autoStartup(), properties.listener().drainTimeout());
+    }
+
+    @Bean
+    ListenerMethods varveListenerMethods(
+            ConfigurableListableBeanFactory beans, VarveClient client, VarveListeners listeners) {
+        return new ListenerMethods(beans, client, listeners, properties.listener());
+    }
+
+    @Bean
+    ClusterSetup varveClusterSetup(VarveClient client, BeanFactory beans, ListenerMethods methods) {
+        return new ClusterSetup(client.admin(), beans, methods.usedTopics(), properties.failFast());
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(OpenTelemetry.class)
+    @ConditionalOnBooleanProperty(name = "varve.tracing", matchIfMissing = true)
+    static final class TracingConfiguration {
+        @Bean
+        @ConditionalOnBean(OpenTelemetry.class)
+        @ConditionalOnMissingBean
+        Tracing varveTracing(OpenTelemetry openTelemetry) {
+            return OpenTelemetryTracing.of(openTelemetry);
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(MeterBinder.class)
+    static final class MetricsConfiguration {
+        @Bean
+        @ConditionalOnMissingBean
+        VarveClientMetrics varveClientMetrics(VarveClient client) {
+            return new VarveClientMetrics(client);
+        }
+    }
+}
