@@ -424,7 +424,12 @@ class QueueConsumerTest extends GroupFixture {
             process.destroyForcibly();
         }
 
-        assertThat(output).content().contains("reading offset 0 of t-", "zstd cannot be used in this process");
+        assertThat(output)
+                .content()
+                .contains(
+                        "reading offset 0 of t-",
+                        "zstd cannot be used in this process",
+                        "the listener of queue q failed");
         assertThat(count(entry -> entry.isDone || entry.failures > 0)).isZero();
     }
 

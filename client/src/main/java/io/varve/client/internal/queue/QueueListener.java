@@ -23,12 +23,15 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A {@link Subscription} whose threads pass the records of a {@link Worker} to a handler. The worker's lock guards the
  * mutable fields. <i>Thread-safe.</i>
  */
 public final class QueueListener<K, V> implements Subscription {
+    private static final Logger LOG = LoggerFactory.getLogger(QueueListener.class);
     private static final long HANDLERS_END_NANOS = 10_000_000_000L;
 
     private final ClientContext context;
@@ -192,6 +195,9 @@ public final class QueueListener<K, V> implements Subscription {
             // This follows the close, so that an interrupted handler's record is returned, not released.
             threads.forEach(Thread::interrupt);
             context.closed(this);
+            if (failure != null) {
+                LOG.error("the listener of queue {} failed and has ended: {}", queue, failure.message());
+            }
             try {
                 DecisionOutcome.complete(ended, failure);
             } finally {
