@@ -36,6 +36,8 @@ final class SimFile implements SimNode {
     boolean watched;
     /** Whether a failed flush has marked sectors as clean that may not be on disk. */
     private boolean flushFailed;
+    /** The bytes that cannot be read. Writing them does not help. */
+    final BitSet unreadable = new BitSet();
 
     int size() {
         return size;
@@ -80,6 +82,7 @@ final class SimFile implements SimNode {
         if (newSize < size) {
             makeWritable(0);
             Arrays.fill(cached, newSize, size, (byte) 0);
+            unreadable.clear(newSize, size);
             size = newSize;
             smallestSize = Math.min(smallestSize, newSize);
             dirty.set(newSize / SECTOR_BYTES);

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -193,6 +194,18 @@ public final class SimFs implements FileStore {
         existing(file).flip(bit);
     }
 
+    /** Makes every read that touches these bytes fail with an I/O error, in all processes, until they are truncated or the file is replaced. */
+    public synchronized void failReads(Path file, int from, int until) {
+        existing(file).unreadable.set(from, until);
+    }
+
+    /** Durably deletes a file. Those who have it open can still read it. */
+    public synchronized void remove(Path path) {
+        SimFolder folder = Objects.requireNonNull(tree.parent(path));
+        tree.remove(folder, path);
+        tree.force(folder);
+    }
+
     /** Durably truncates a file. */
     public synchronized void cut(Path path, long size) {
         SimFile file = existing(path);
@@ -213,6 +226,11 @@ public final class SimFs implements FileStore {
 
     public synchronized byte[] contents(Path file) {
         return existing(file).contents();
+    }
+
+    /** Returns the position of the first byte that {@link #failReads} affects, or -1. */
+    public synchronized int firstUnreadable(Path file) {
+        return existing(file).unreadable.nextSetBit(0);
     }
 
     /** Returns every file with its contents. */
@@ -448,6 +466,10 @@ public final class SimFs implements FileStore {
 
     int read(Path path, SimFile file, ByteBuffer into, long at) throws IOException {
         faults.check(Operation.READ, path, random);
+        int bad = at < file.size() ? file.unreadable.nextSetBit((int) at) : -1;
+        if (bad >= 0 && bad < at + into.remaining()) {
+            throw new IOException("Input/output error");
+        }
         return file.read(into, at);
     }
 
