@@ -50,16 +50,17 @@ final class ReplicaSurvey {
                     .toList();
         }
 
-        /** A replica whose node is alive may have the best log, so an election waits for its answer or its fencing. */
-        Optional<Answer> silent() {
+        /** A silent or damaged replica on a live node may have the best log, so only an operator's own choice passes over it (H9). */
+        Optional<Answer> awaited() {
             return answers.stream()
-                    .filter(answer -> answer.state() == RecoveryReplicaState.RECOVERY_REPLICA_STATE_SILENT)
+                    .filter(answer -> answer.state() == RecoveryReplicaState.RECOVERY_REPLICA_STATE_SILENT
+                            || answer.state() == RecoveryReplicaState.RECOVERY_REPLICA_STATE_DAMAGED)
                     .findFirst();
         }
 
         /** The node with the latest epoch, then the longest log, or 0 if there is none to recommend. */
         int recommended() {
-            return silent().isPresent()
+            return awaited().isPresent()
                     ? 0
                     : NodeReport.comparable(partition, reports()).stream()
                             .reduce((a, b) -> b.report().hasMoreThan(a.report()) ? b : a)

@@ -134,9 +134,10 @@ final class UncleanElections {
         if (found.recommended() == 0) {
             throw unavailable(
                     name,
-                    found.silent()
-                            .map(silent -> whyNot(silent) + ", and that replica may be the best one")
-                            .orElse("all of its replicas are down or damaged"));
+                    found.awaited()
+                            .map(one -> whyNot(one)
+                                    + ", and that replica may be the best one; try again, or name the node to elect")
+                            .orElse("all of its replicas are down"));
         }
         return found.recommended();
     }

@@ -4,6 +4,7 @@ package io.varve.broker.admin;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.PartitionImage.Move;
+import io.varve.metadata.machine.RepairWaits;
 import java.util.Collection;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -19,6 +20,9 @@ public final class WaitReasons {
         if (able.isEmpty()) {
             return "no replica is known to have every committed record, so the logs of " + named(p.replicas())
                     + " must be compared";
+        }
+        if (RepairWaits.toCompare(p).stream().anyMatch(image::isEligible)) {
+            return "after a crash, the controller waits up to 10 s to compare the logs of " + named(able);
         }
         List<Integer> gone =
                 able.stream().filter(node -> !image.isEligible(node)).toList();

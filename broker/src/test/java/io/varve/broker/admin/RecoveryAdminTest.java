@@ -128,6 +128,21 @@ class RecoveryAdminTest {
     }
 
     @Test
+    void shouldChooseNoReplicaByItselfWhileALiveOneIsDamaged() {
+        has(1, 0, 0);
+        var unusable =
+                DescribeReplicaResponse.newBuilder().setUnusable("bad checksum").build();
+        node.peers.script(2, request -> unusable);
+
+        assertThat(plan(0).getRecommendedNodeId()).isZero();
+        assertThat(recover(from(0, 0)).getError().getMessage()).contains("node 2 is damaged", "name the node");
+        assertThat(recover(from(1, 1)).hasError()).isFalse();
+
+        has(2, 2951, 2951);
+        assertThat(plan(0).getRecommendedNodeId()).isEqualTo(2);
+    }
+
+    @Test
     void shouldElectWithoutANoticeBeforeTheUpgradeIsFinished() {
         image.plus(new FeatureRecord(4));
 

@@ -10,11 +10,13 @@ import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.image.TopicsImage;
+import io.varve.metadata.machine.RepairWaits;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -22,8 +24,9 @@ import org.pcollections.PSortedMap;
 
 /**
  * The {@code balanced} unclean recovery of partitions with no replica that is known to be complete (P31). It waits for all members of the last
- * known ELR, queries them and every other live replica, and elects the most complete log. <i>Confined to the controller's loop.</i> Its state is
- * not replicated, so a new controller queries again.
+ * known ELR, queries them and every other live replica, and elects the most complete log. It also compares the logs of ELR members that have
+ * crashed, whatever the topic's recovery is (H9). <i>Confined to the controller's loop.</i> Its state is not replicated, so a new controller
+ * queries again.
  */
 final class BalancedRecovery {
 
@@ -31,7 +34,7 @@ final class BalancedRecovery {
     static final int MAX_BATCH = 500;
 
     private static final long RETRY_NANOS = 1_000_000_000;
-    // How long to wait for a replica outside the last known ELR.
+    // How long to wait for a replica outside the last known ELR, and for the other members of the ELR.
     private static final long REPORT_TIMEOUT_NANOS = 10_000_000_000L;
 
     private final BrokerPort port;
@@ -48,11 +51,18 @@ final class BalancedRecovery {
     /** A partition to recover, at one partition epoch. No replica can append while that epoch lasts. */
     private static final class Case {
         final int partitionEpoch;
+        final int leaderEpoch;
         final Map<Integer, NodeReport> reports = new TreeMap<>();
         final Map<BrokerRef, Asked> asked = new LinkedHashMap<>();
+        // H9: since when an ELR member has been ready to lead. Other members that register do not extend the wait.
+        @Nullable
+        Long readySinceNanos;
 
-        Case(int partitionEpoch) {
-            this.partitionEpoch = partitionEpoch;
+        Case(PartitionImage p, @Nullable Case earlier) {
+            this.partitionEpoch = p.partitionEpoch();
+            this.leaderEpoch = p.leaderEpoch();
+            this.readySinceNanos =
+                    earlier != null && earlier.leaderEpoch == leaderEpoch ? earlier.readySinceNanos : null;
         }
 
         boolean hasReport(BrokerRef broker) {
@@ -80,6 +90,10 @@ final class BalancedRecovery {
                         TopicConfigCatalog.value(topic, TopicConfigCatalog.UNCLEAN_RECOVERY));
     }
 
+    private static boolean needsReports(TopicImage topic, PartitionImage p) {
+        return needsRecovery(topic, p) || !RepairWaits.toCompare(p).isEmpty();
+    }
+
     private void scan(MetadataImage image) {
         if (image.topics() == scannedTopics && image.brokers() == scannedBrokers) {
             return;
@@ -90,14 +104,12 @@ final class BalancedRecovery {
         cases.clear();
         for (var topic : image.topics().all()) {
             for (var p : topic.partitions()) {
-                if (needsRecovery(topic, p)) {
+                if (needsReports(topic, p)) {
                     var id = new ReplicaId(topic.id(), p.partition());
                     var known = before.get(id);
                     cases.put(
                             id,
-                            known != null && known.partitionEpoch == p.partitionEpoch()
-                                    ? known
-                                    : new Case(p.partitionEpoch()));
+                            known != null && known.partitionEpoch == p.partitionEpoch() ? known : new Case(p, known));
                 }
             }
         }
@@ -145,9 +157,42 @@ final class BalancedRecovery {
         }
         return topic.get()
                 .partition(id.partition())
-                .filter(p -> p.partitionEpoch() == one.partitionEpoch && needsRecovery(topic.get(), p))
-                .flatMap(p -> decide(image, id, p, one, nowNanos))
+                .filter(p -> p.partitionEpoch() == one.partitionEpoch && needsReports(topic.get(), p))
+                .flatMap(p ->
+                        p.elr().isEmpty() ? decide(image, id, p, one, nowNanos) : compare(image, id, p, one, nowNanos))
                 .map(choice -> new PartitionToElect(id.topicId(), id.partition(), Optional.of(choice)));
+    }
+
+    /** H9: chooses among the ELR members once all have reported, or when the wait for the others has timed out. */
+    private Optional<UncleanChoice> compare(
+            MetadataImage image, ReplicaId id, PartitionImage p, Case one, long nowNanos) {
+        var ready = RepairWaits.toCompare(p).stream().filter(image::isEligible).toList();
+        if (ready.isEmpty()) {
+            one.readySinceNanos = null;
+            return Optional.empty();
+        }
+        long sinceNanos = Objects.requireNonNullElse(one.readySinceNanos, nowNanos);
+        one.readySinceNanos = sinceNanos;
+        var reports = new ArrayList<NodeReport>();
+        for (int node : ready) {
+            var ref = new BrokerRef(node, image.broker(node).orElseThrow().epoch());
+            if (one.hasReport(ref)) {
+                reports.add(one.reports.get(node));
+            } else {
+                ask(ref, id, one, nowNanos);
+            }
+        }
+        if (reports.size() < p.elr().size() && nowNanos - sinceNanos < REPORT_TIMEOUT_NANOS) {
+            return Optional.empty();
+        }
+        var compared = NodeReport.comparable(p, reports);
+        return best(compared)
+                .map(best -> new UncleanChoice(
+                        new BrokerRef(best.nodeId(), best.brokerEpoch()), p.partitionEpoch(), compared));
+    }
+
+    private static Optional<NodeReport> best(List<NodeReport> compared) {
+        return compared.stream().reduce((a, b) -> b.report().hasMoreThan(a.report()) ? b : a);
     }
 
     private Optional<UncleanChoice> decide(
@@ -155,8 +200,7 @@ final class BalancedRecovery {
         var reports = new ArrayList<NodeReport>();
         boolean complete = true;
         boolean ofLast = false; // whether a member of the last known ELR has reported
-        boolean absent = false;
-        boolean unasked = false; // whether any replica's state is unknown
+        boolean absent = false; // whether any replica's state is unknown
         for (int node : p.replicas()) {
             boolean last = p.lastKnownElr().contains(node);
             var broker = image.broker(node).filter(b -> !b.fenced());
@@ -165,9 +209,8 @@ final class BalancedRecovery {
                     return Optional.empty(); // Wait for every member of the last known ELR.
                 }
                 absent = true;
-                unasked = true;
             } else if (broker.get().isDamaged(id)) {
-                unasked = true;
+                complete = false; // H9: it may have the most records, and reports them when its damage is cleared.
             } else {
                 var ref = new BrokerRef(node, broker.get().epoch());
                 if (one.hasReport(ref)) {
@@ -177,19 +220,16 @@ final class BalancedRecovery {
                     boolean waits = ask(ref, id, one, nowNanos);
                     complete &= !last && !waits;
                     absent = true;
-                    unasked = true;
                 }
             }
         }
         var compared = NodeReport.comparable(p, reports);
-        var best = compared.stream().reduce((a, b) -> b.report().hasMoreThan(a.report()) ? b : a);
-        // An empty log may be a replaced disk. Without a report from the last known ELR, every undamaged replica must
-        // report.
+        var best = best(compared);
+        // An empty log may be a replaced disk. Without a report from the last known ELR, every replica must report.
         if (!complete
                 || best.isEmpty()
                 || !image.isEligible(best.get().nodeId())
-                || (best.get().report().isEmpty() && unasked)
-                || (!ofLast && absent)) {
+                || (absent && (best.get().report().isEmpty() || !ofLast))) {
             return Optional.empty();
         }
         return Optional.of(new UncleanChoice(

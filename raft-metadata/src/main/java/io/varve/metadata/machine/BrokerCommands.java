@@ -60,6 +60,14 @@ final class BrokerCommands {
             // The same process is retrying, because it did not receive the response.
             return new BrokerRegistered(old.get().epoch());
         }
+        var registered = supersede(draft, c, old);
+        if (!c.clean() && draft.image().featureLevel() >= FeatureRange.FULL_DISKS) {
+            draft.eachReplica(c.nodeId(), (id, p) -> IsrTransitions.doubt(p, c.nodeId()));
+        }
+        return registered;
+    }
+
+    private static CommandResult supersede(Draft draft, RegisterBroker c, Optional<BrokerImage> old) {
         long lastUnfenced = old.map(b -> b.liveness().lastUnfencedEpoch()).orElse(0L);
         boolean leaves = old.map(b -> b.duty() == Duty.LEAVE).orElse(false);
         var duty = leaves ? Duty.LEAVE : Duty.ALL;

@@ -40,7 +40,10 @@ final class ElectionCommands {
             var refusal = switch (c.type()) {
                 case PREFERRED -> preferred(draft, one, found.get());
                 case TRANSFER -> transfer(draft, one, found.get(), c.stays());
-                case UNCLEAN -> unclean(draft, one, found.get());
+                case UNCLEAN ->
+                    compared(draft, one, found.get())
+                            ? Optional.<MetadataError>empty()
+                            : unclean(draft, one, found.get());
             };
             var now = draft.image().partition(one.topicId(), one.partition());
             results.add(new PartitionResult(one.topicId(), one.partition(), now, refusal));
@@ -98,6 +101,21 @@ final class ElectionCommands {
         }
         draft.emit(one.topicId(), p.next(p.inSync(), new Leadership(first, p.leaderEpoch() + 1, stays)));
         return Optional.empty();
+    }
+
+    /**
+     * H9: elects the candidate if it is an ELR member that waits for a comparison of the logs, and the reports are current. This is a clean
+     * election, which shares the command with P31.
+     */
+    private static boolean compared(Draft draft, PartitionToElect one, PartitionImage p) {
+        var candidate = one.unclean()
+                .filter(choice -> !choice.reports().isEmpty() && choice.partitionEpoch() == p.partitionEpoch())
+                .map(UncleanChoice::candidate)
+                .filter(ref -> RepairWaits.toCompare(p).contains(ref.nodeId())
+                        && draft.image().isEligible(ref.nodeId())
+                        && CommandErrors.notCurrent(draft.image(), ref).isEmpty());
+        candidate.ifPresent(ref -> draft.emit(one.topicId(), IsrTransitions.electCompared(p, ref.nodeId())));
+        return candidate.isPresent();
     }
 
     /** Checks and elects the submitter's candidate, if no available replica is known to have every committed record (P31). */

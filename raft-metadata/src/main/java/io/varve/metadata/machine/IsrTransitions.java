@@ -9,6 +9,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.IntPredicate;
 
 /**
@@ -21,6 +22,11 @@ final class IsrTransitions {
 
     /** Removes these nodes from the ISR, and replaces a leader among them. They enter the ELR if the ISR is then below its minimum. */
     static PartitionImage without(PartitionImage p, Set<Integer> leaving, IntPredicate eligible) {
+        return replace(p, leaving, next -> candidate(next, eligible));
+    }
+
+    private static PartitionImage replace(
+            PartitionImage p, Set<Integer> leaving, Function<PartitionImage, OptionalInt> successor) {
         var isr = remaining(p, leaving);
         boolean lost = leaving.contains(p.leader());
         if (isr.size() == p.isr().size() && !lost) {
@@ -28,7 +34,7 @@ final class IsrTransitions {
         }
         var leadership = lost ? new Leadership(PartitionImage.NO_LEADER, p.leaderEpoch() + 1) : p.leadership();
         var next = p.next(inSync(p, isr), leadership);
-        var candidate = next.hasLeader() ? OptionalInt.empty() : candidate(next, eligible);
+        var candidate = next.hasLeader() ? OptionalInt.empty() : successor.apply(next);
         // Losing the leader has already raised the epoch, so an election in the same entry does not.
         return candidate.isPresent()
                 ? elected(next, p.partitionEpoch() + 1, candidate.getAsInt(), p.leaderEpoch() + 1)
@@ -66,7 +72,8 @@ final class IsrTransitions {
         if (!p.isr().contains(node)) {
             return p;
         }
-        var next = without(p, Set.of(node), works);
+        // A stalled node may never report its log, so there is no comparison to wait for (H9).
+        var next = replace(p, Set.of(node), left -> first(left, works));
         if (!next.hasLeader()) {
             return p;
         }
@@ -88,6 +95,21 @@ final class IsrTransitions {
         return p.next(new InSync(p.isr(), elr, inOrder(p, lastKnown)), p.leadership());
     }
 
+    /**
+     * H9: recovery after a crash cuts a damaged last batch like a torn one, so the node may lack a committed record without knowing it. If
+     * the ELR has or can get another member, the node stays in it and also enters the last known ELR, until it rejoins the ISR.
+     */
+    static PartitionImage doubt(PartitionImage p, int node) {
+        if (!p.elr().contains(node)
+                || p.lastKnownElr().contains(node)
+                || p.isr().size() + p.elr().size() == 1) {
+            return p;
+        }
+        var lastKnown = new ArrayList<>(p.lastKnownElr());
+        lastKnown.add(node);
+        return p.next(new InSync(p.isr(), p.elr(), inOrder(p, lastKnown)), p.leadership());
+    }
+
     /** Moves all ELR members to the last known ELR, whose reports an unclean election needs (P31). */
     static InSync withoutElr(PartitionImage p) {
         var lastKnown = new ArrayList<>(p.lastKnownElr());
@@ -106,6 +128,11 @@ final class IsrTransitions {
                 : p;
     }
 
+    /** Elects the ELR member whose log the controller has found to be the most complete (H9). */
+    static PartitionImage electCompared(PartitionImage p, int node) {
+        return elected(p, p.partitionEpoch() + 1, node, p.leaderEpoch() + 1);
+    }
+
     /** Returns the ISR, the ELR and the last known ELR after a change to this ISR (P24). */
     static InSync inSync(PartitionImage p, Collection<Integer> newIsr) {
         if (newIsr.size() >= p.effectiveMinIsr()) {
@@ -120,7 +147,7 @@ final class IsrTransitions {
     }
 
     /** Returns the first eligible ISR member in replica order or, only if the ISR is empty, the first eligible ELR member (P27). */
-    static OptionalInt candidate(PartitionImage p, IntPredicate eligible) {
+    private static OptionalInt first(PartitionImage p, IntPredicate eligible) {
         var from = p.isr().isEmpty() ? p.elr() : p.isr();
         for (int node : p.replicas()) {
             if (from.contains(node) && eligible.test(node)) {
@@ -128,6 +155,12 @@ final class IsrTransitions {
             }
         }
         return OptionalInt.empty();
+    }
+
+    /** Returns the replica to elect now. An ELR member that has crashed waits for a comparison with the others, if there are any (H9). */
+    static OptionalInt candidate(PartitionImage p, IntPredicate eligible) {
+        return first(
+                p, p.elr().size() > 1 ? eligible.and(node -> !p.lastKnownElr().contains(node)) : eligible);
     }
 
     private static PartitionImage elected(PartitionImage p, int partitionEpoch, int leader, int leaderEpoch) {

@@ -276,7 +276,7 @@ class HandOverTest extends ControllerOverLog {
     }
 
     @Test
-    void shouldNotWaitForMemberThatIsThereAndCannotUseItsCopy() {
+    void shouldWaitForADamagedReplicaThatMayHaveMore() {
         askLastMembers();
         report(2, 3, 100, 120);
         core.onReplicaReport(ref(3), replica, new ReplicaAnswer.Unusable("bad checksum"), now);
@@ -284,8 +284,14 @@ class HandOverTest extends ControllerOverLog {
         applyAll();
         assertThat(count(CommandBody.ReportDamage.class)).isEqualTo(1);
         assertThat(image.broker(3).orElseThrow().isDamaged(replica)).isTrue();
+        pass(30_000, 1, 2, 3, 4);
+        report(2, 3, 100, 120);
+        assertThat(partitions().get(0).hasLeader()).isFalse();
+
+        execute(new CommandBody.ReportFreshStart(ref(3), List.of(replica)));
         pass(500, 1, 2, 3, 4);
-        assertThat(partitions().get(0).leader()).isEqualTo(2);
+        report(3, 3, 2951, 2951);
+        assertThat(partitions().get(0).leader()).isEqualTo(3);
     }
 
     /** Creates partitions whose ISR and ELR are empty although all nodes are up. */
