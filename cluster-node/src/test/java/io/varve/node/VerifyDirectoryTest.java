@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.varve.metadata.ratis.RaftDirectory;
+import io.varve.metadata.ratis.RaftIdentity;
 import io.varve.node.command.DebugFailure;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.DirectoryIdentity;
@@ -64,6 +66,23 @@ class VerifyDirectoryTest {
         assertThat(report.get("findings").get(0).get("severity").asText()).isEqualTo("rebuilt");
         assertThat(err.toString()).contains("DIRECTORY_DAMAGED", "1 files are damaged");
         assertThat(Files.readAllBytes(catalogue)).isEqualTo(bytes);
+    }
+
+    @Test
+    void shouldCheckTheRaftDirectoryWhereverItIs() throws Exception {
+        Path raft = parent.resolve("elsewhere");
+        RaftDirectory.format(raft, new RaftIdentity(new UUID(1, 2), 1, new UUID(3, 4)));
+        assertThat(verify(raft.toString())).isZero();
+        Files.writeString(raft.resolve("life"), "damaged");
+
+        assertThat(verify(directory.toString())).isZero();
+        assertThat(out.toString()).contains("were not checked", "--raft-directory");
+        assertThat(verify(directory.toString(), "--raft-directory", raft.toString()))
+                .isEqualTo(1);
+        assertThat(verify(raft.toString())).isEqualTo(1);
+        Files.move(raft, directory.resolve("raft"));
+        assertThat(verify(directory.toString())).isEqualTo(1);
+        assertThat(out.toString()).contains("raft/life", "varve quorum replace 1");
     }
 
     @Test

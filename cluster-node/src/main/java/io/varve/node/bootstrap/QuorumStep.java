@@ -12,7 +12,6 @@ import io.varve.metadata.ratis.RaftStartException;
 import io.varve.metadata.ratis.RaftStartException.Kind;
 import io.varve.metadata.ratis.RaftVote;
 import io.varve.metadata.ratis.RatisQuorum;
-import io.varve.metadata.ratis.VoterFile;
 import io.varve.metadata.ratis.VoterId;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.NodeConfig;
@@ -64,6 +63,7 @@ final class QuorumStep implements NodeStep {
     private final Consumer<Throwable> onFatal;
     private final List<Listener> listeners = new ArrayList<>(); // guarded by this
     private @Nullable KnownVoters known;
+    private @Nullable VoterDamage damage;
     private @Nullable VoterChanges changes;
     private @Nullable ExecutorService voterThread; // serializes all changes of this node's vote
     private @Nullable ExecutorService changeThread; // runs changes of the voter set while this node leads
@@ -121,9 +121,9 @@ final class QuorumStep implements NodeStep {
                 .votersChanged(voters.voters().stream()
                         .filter(voter -> voter.peer().port() != 0)
                         .collect(Collectors.toMap(VoterAddress::nodeId, VoterAddress::peer, (a, b) -> a))));
-        Optional<RaftFormat> format = Identities.raftFormat(config);
+        damage = new VoterDamage(path(), identity(), voters);
         try {
-            voters.learn(VoterFile.read(path()));
+            damage().readCommonFiles();
             String clusterId = Uuids.toText(identity().clusterId());
             VoterChanges leading =
                     new VoterChanges(identity().nodeId(), clusterId, () -> quorum, peers.channels(), changeThread);
@@ -132,7 +132,7 @@ final class QuorumStep implements NodeStep {
                     .add(new VoteGrpcService(clusterId, voters, () -> quorum, this::grant, voterThread(), leading));
             VoterPoll poll = new VoterPoll(identity().nodeId(), clusterId, voters, peers.channels());
             cancelPoll = threads.timer().every("polling the voter set", POLL, () -> pollVoters(poll));
-            if (votes(format)) {
+            if (damage().problem() == null && votes(Identities.raftFormat(config))) {
                 startVoter();
             } else {
                 LOG.info(
@@ -212,15 +212,16 @@ final class QuorumStep implements NodeStep {
             if (!joins || started.voters().contains(started.name())) {
                 activate(started);
             }
-        } catch (RaftStartException e) {
+        } catch (RaftStartException | IOException e) {
             starting.stop();
             hasPolledVoters = false;
             own = null;
-            if (e.kind() != Kind.NO_VOTE && !isEmptyDisk(e)) {
+            if (e instanceof RaftStartException refusal && (refusal.kind() == Kind.NO_VOTE || isEmptyDisk(refusal))) {
+                LOG.warn("{}; the node continues as a non-voter ({})", e.getMessage(), refusal.hint());
+                RaftVote.giveUp(path(), identity());
+            } else if (!damage().tolerates(e)) {
                 throw e;
             }
-            LOG.warn("{}; the node continues as a non-voter ({})", e.getMessage(), e.hint());
-            RaftVote.giveUp(path(), identity());
         }
     }
 
@@ -264,6 +265,7 @@ final class QuorumStep implements NodeStep {
             present.get().noteVoters(voters);
         } else {
             VoteAddresses.requireReachable(config, addresses);
+            damage().setAside();
             Optional<RaftFormat> former = Identities.raftFormat(config).filter(RaftFormat::votes);
             if (former.filter(format -> voters.contains(format.self().peerName()))
                     .isEmpty()) {
@@ -366,13 +368,16 @@ final class QuorumStep implements NodeStep {
             return;
         }
         poll.ask(voters -> {
-            if (known().learn(voters)) {
+            if (known().learn(voters) || damage().problem() != null) {
                 runOnVoterThread(() -> persist(voters));
             }
             hasPolledVoters = true;
         });
         int self = config.identity().id();
-        if (hasPolledVoters && own == null && known().decided().on(self).isPresent()) {
+        String damaged = damage().problem();
+        if (damaged != null) {
+            health.warn(VOTE, "DISK_LOST", damaged);
+        } else if (hasPolledVoters && own == null && known().decided().on(self).isPresent()) {
             health.warn(
                     VOTE,
                     "DISK_LOST",
@@ -401,12 +406,8 @@ final class QuorumStep implements NodeStep {
     }
 
     private void persist(VoterSet voters) {
-        try {
-            if (own == null && known().decided().equals(voters)) {
-                VoterFile.write(path(), voters);
-            }
-        } catch (IOException e) {
-            LOG.warn("could not write the voter set to disk: {}", e.toString());
+        if (own == null && voters.isKnown() && known().decided().equals(voters)) {
+            damage().store(voters);
         }
     }
 
@@ -441,6 +442,10 @@ final class QuorumStep implements NodeStep {
 
     private ExecutorService voterThread() {
         return Objects.requireNonNull(voterThread);
+    }
+
+    private VoterDamage damage() {
+        return Objects.requireNonNull(damage);
     }
 
     KnownVoters known() {

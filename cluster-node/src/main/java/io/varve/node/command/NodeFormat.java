@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.command;
 
+import io.varve.metadata.ratis.RaftCheck;
 import io.varve.metadata.ratis.RaftDirectory;
 import io.varve.metadata.ratis.RaftFormat;
 import io.varve.metadata.ratis.RaftStartException;
@@ -102,12 +103,26 @@ public final class NodeFormat {
 
     /** Returns whether the node's Raft directory is that of a voter. */
     public static boolean votes(NodeConfig config) throws StartFailure {
-        return Identities.raftFormat(config).map(RaftFormat::votes).orElse(false);
+        return !isRaftFormatDamaged(config)
+                && Identities.raftFormat(config).map(RaftFormat::votes).orElse(false);
+    }
+
+    /** The service formats before each start, and must not keep the node from starting without a vote. */
+    private static boolean isRaftFormatDamaged(NodeConfig config) {
+        try {
+            Identities.raftFormat(config);
+            return false;
+        } catch (StartFailure e) {
+            return RaftCheck.isDamage(config.storage().raftDirectory(), e);
+        }
     }
 
     /** Formats the Raft directory unless it is already formatted for this node, so that formatting never restores a lost vote. */
     private static void formatRaft(NodeConfig config, DirectoryIdentity identity, InitialVoterSpec formation)
             throws StartFailure {
+        if (isRaftFormatDamaged(config)) {
+            return;
+        }
         Optional<RaftFormat> present = Identities.raftFormat(config);
         if (present.isPresent() && present.get().identity().equals(Identities.raftIdentity(identity))) {
             return;

@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.command;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.varve.metadata.ratis.RaftCheck;
 import io.varve.node.bootstrap.StartFailure;
 import io.varve.node.bootstrap.StartFailure.Reason;
+import io.varve.node.debug.StoredTopic;
 import io.varve.record.Sizes;
-import io.varve.storage.LogException;
 import io.varve.storage.StorageCheck;
 import io.varve.storage.StorageCheck.Finding;
+import io.varve.storage.StorageCheck.Severity;
 import io.varve.storage.file.RealFiles;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -26,18 +29,28 @@ import picocli.CommandLine.Spec;
 /** {@code varve debug verify}: checks the files of a storage directory for corruption. */
 @Command(
         name = "verify",
-        description = "Check every file of a storage directory, or of one partition's log, for corruption. On a"
-                + " running node, a write in progress may be reported as incomplete. Exits with 1 if there are"
-                + " problems, and with 3 if the directory does not exist.",
+        description =
+                "Check every file of a storage directory and its Raft directory, or of one partition's log, for corruption. On a"
+                        + " running node, a write in progress may be reported as incomplete. Exits with 1 if there are"
+                        + " problems, and with 3 if the directory does not exist.",
         footerHeading = "%nExamples:%n",
-        footer = {"  varve debug verify /var/lib/varve", "  varve debug verify /var/lib/varve --json"},
+        footer = {
+            "  varve debug verify /var/lib/varve",
+            "  varve debug verify /var/lib/varve --raft-directory /var/lib/varve-raft --json"
+        },
         mixinStandardHelpOptions = true)
 public final class VerifyDirectory implements Callable<Integer> {
 
     @Parameters(
             paramLabel = "DIR",
-            description = "A storage directory, or a partition's directory in it, such as logs/TOPIC_ID-0.")
+            description = "A storage directory, a Raft directory, or a partition's directory, such as logs/TOPIC_ID-0.")
     private Path directory = Path.of("");
+
+    @Option(
+            names = "--raft-directory",
+            paramLabel = "DIR",
+            description = "The node's raft.directory, if it is not raft/ in the storage directory.")
+    private @Nullable Path raftDirectory;
 
     @Option(names = "--json", description = "Print the result as one JSON object.")
     private boolean json;
@@ -47,7 +60,7 @@ public final class VerifyDirectory implements Callable<Integer> {
     private CommandSpec spec;
 
     @Override
-    public Integer call() throws StartFailure, LogException, JsonProcessingException {
+    public Integer call() throws StartFailure, DebugFailure, IOException {
         PrintWriter out = spec.commandLine().getOut();
         if (!Files.isDirectory(directory)) {
             PrintWriter err = spec.commandLine().getErr();
@@ -56,7 +69,7 @@ public final class VerifyDirectory implements Callable<Integer> {
             err.flush();
             return DebugFailure.EXIT_CODE;
         }
-        StorageCheck check = StorageCheck.of(new RealFiles(), directory);
+        StorageCheck check = check();
         if (json) {
             out.println(new ObjectMapper().writeValueAsString(object(check)));
         } else {
@@ -76,6 +89,34 @@ public final class VerifyDirectory implements Callable<Integer> {
                     "see the remedy that is printed with each finding");
         }
         return 0;
+    }
+
+    private StorageCheck check() throws DebugFailure, IOException {
+        if (raftDirectory != null && !Files.isDirectory(raftDirectory)) {
+            throw DebugFailure.noSuchFile(
+                    "there is no directory " + raftDirectory,
+                    "pass the directory that raft.directory names in the node's configuration");
+        }
+        boolean isRaft = RaftCheck.isRaftDirectory(directory);
+        StorageCheck check = isRaft ? new StorageCheck() : StorageCheck.of(new RealFiles(), directory);
+        Path raft = raftDirectory != null ? raftDirectory : isRaft ? directory : directory.resolve("raft");
+        if (Files.isDirectory(raft)) {
+            RaftCheck.Result result = RaftCheck.run(raft);
+            result.fileSizes().forEach(bytes -> check.read(bytes, 0));
+            for (RaftCheck.Finding found : result.findings()) {
+                Severity severity = Severity.valueOf(found.severity().name());
+                check.found(new Finding(found.file(), severity, -1, -1, found.problem(), found.remedy()));
+            }
+        } else if (StoredTopic.isNodeDirectory(directory)) {
+            check.found(new Finding(
+                    raft,
+                    Severity.NOTE,
+                    -1,
+                    -1,
+                    "the Raft files are not here, and were not checked",
+                    "name their directory with --raft-directory"));
+        }
+        return check;
     }
 
     private String line(Finding finding) {

@@ -132,6 +132,31 @@ class QuorumStepTest {
     }
 
     @Test
+    void shouldRunWithoutAVoteAndChangeNoFileWhileItsRaftFilesAreDamaged() throws Exception {
+        formAll();
+        NodeConfig config = configs.get(2);
+        for (String name :
+                List.of("meta.properties", "voters", "standings", "life", clusterId + "/current/raft-meta")) {
+            nodes.remove(2).close();
+            Path file = config.storage().raftDirectory().resolve(name);
+            byte[] intact = Files.readAllBytes(file);
+            Files.writeString(file, "damaged");
+
+            NodeFormat.format(config, java.util.Optional.of(clusterId), InitialVoterSpec.derived(), true);
+            get(start(config));
+            VoterNode back = nodes.get(2);
+            await().atMost(LIMIT).until(() -> !back.health.warnings().isEmpty());
+            assertThat(back.votes()).isFalse();
+            assertThat(back.health.warnings().get(0).message()).contains(name, "varve quorum replace 3");
+            assertThat(file).hasContent("damaged");
+            Files.write(file, intact);
+        }
+        nodes.remove(2).close();
+        get(start(config));
+        assertThat(nodes.get(2).votes()).isTrue();
+    }
+
+    @Test
     void shouldNotVoteOnAnEmptyDiskEitherWhileTheVoterWithEverythingIsDown() throws Exception {
         formAll();
         stopAll();

@@ -38,6 +38,10 @@ final class KnownIncarnations {
         this.values = values;
     }
 
+    static KnownIncarnations none(Path directory) {
+        return new KnownIncarnations(directory, new TreeMap<>());
+    }
+
     static KnownIncarnations open(Path directory) throws IOException {
         return new KnownIncarnations(directory, RaftFiles.read(directory, NAME).orElseGet(TreeMap::new));
     }

@@ -17,6 +17,7 @@ final class LogNames {
     private static final long TICK_MILLIS = 100;
 
     private final Path directory;
+    private final TermFile term; // guarded by this
     // The directory's modification time at the last flush, or null if it was too recent to rely on. Both fields are
     // guarded by this.
     private @Nullable FileTime durable;
@@ -24,6 +25,7 @@ final class LogNames {
 
     LogNames(Path directory) {
         this.directory = directory;
+        this.term = new TermFile(directory);
     }
 
     /** Flushes the directory unless it is unchanged since the last flush. */
@@ -32,6 +34,7 @@ final class LogNames {
         if (changed.equals(durable)) {
             return;
         }
+        term.mark();
         RaftFiles.forceDirectory(directory);
         if (!reachable) {
             for (var above : List.of(

@@ -31,6 +31,13 @@ final class LogTailCheck {
 
     private final RaftDirectory directory;
     private final int maxEntryLength;
+    private final List<Path> bad = new ArrayList<>();
+    private final List<Repair> repairs = new ArrayList<>();
+
+    /** A change to the files, which waits until the whole log has passed the check. */
+    private interface Repair {
+        void apply() throws IOException;
+    }
 
     LogTailCheck(RaftDirectory directory, int maxEntryLength) {
         this.directory = directory;
@@ -44,8 +51,24 @@ final class LogTailCheck {
      */
     Optional<Path> run() throws IOException {
         MetaSnapshots.tidy(directory.snapshots());
-        var bad = new ArrayList<Path>();
-        var snapshot = newestSnapshot(bad);
+        var snapshot = inspect();
+        for (var repair : repairs) {
+            repair.apply();
+        }
+        return snapshot;
+    }
+
+    /** Returns the snapshots that the check found invalid. */
+    List<Path> badSnapshots() {
+        return bad;
+    }
+
+    /** Does what {@link #run} does, but changes no file. */
+    Optional<Path> inspect() throws IOException {
+        if (!Files.isDirectory(directory.current())) {
+            throw damaged(directory.current() + " is missing");
+        }
+        var snapshot = newestSnapshot();
         long snapshotIndex = snapshot.map(LogTailCheck::indexOf).orElse(NONE);
         var segments = withoutPurged(LogSegmentFile.in(directory.current()), snapshotIndex);
         if (segments.isEmpty() && snapshotIndex == NONE && !directory.firstStart()) {
@@ -75,9 +98,13 @@ final class LogTailCheck {
                     + " had been applied");
         }
         for (var file : bad) {
-            Files.move(file, file.resolveSibling(file.getFileName() + ".corrupt"));
+            repairs.add(() -> {
+                LOG.warn("{} is damaged or incomplete, and is moved aside", file);
+                Files.move(file, file.resolveSibling(file.getFileName() + ".corrupt"));
+            });
         }
-        settle(next <= snapshotIndex);
+        boolean superseded = next <= snapshotIndex;
+        repairs.add(() -> settle(superseded));
         return snapshot;
     }
 
@@ -87,8 +114,7 @@ final class LogTailCheck {
     }
 
     /** Completes an interrupted purge, which may have left any subset of its segments, and returns the remaining segments. */
-    private static List<LogSegmentFile> withoutPurged(List<LogSegmentFile> segments, long snapshotIndex)
-            throws IOException {
+    private List<LogSegmentFile> withoutPurged(List<LogSegmentFile> segments, long snapshotIndex) throws IOException {
         int begin = 0;
         for (int i = 1; i < segments.size(); i++) {
             var before = segments.get(i - 1);
@@ -99,7 +125,7 @@ final class LogTailCheck {
             }
         }
         for (var purged : segments.subList(0, begin)) {
-            purged.delete();
+            repairs.add(purged::delete);
         }
         return segments.subList(begin, segments.size());
     }
@@ -114,7 +140,7 @@ final class LogTailCheck {
         if (scan.damage().isEmpty()) {
             boolean cut = !segment.isOpen() && last && next > applied;
             if (cut || (segment.isOpen() && !last)) { // The rename was lost.
-                rename(segment, next);
+                repairs.add(() -> rename(segment, next));
             } else if (!segment.isOpen()) {
                 throw damaged(segment.file() + ": entries from " + next + " are missing, in a part of the log that was"
                         + " complete");
@@ -128,12 +154,15 @@ final class LogTailCheck {
         if (next <= applied || wasFlushed(scan)) {
             throw damaged(what + ", and it had been flushed, so this is not a torn write");
         }
-        LOG.warn("{}: truncating the torn end of the log at entry {}; it had never been flushed", what, next);
-        if (next == segment.first()) {
-            segment.delete();
-        } else {
-            segment.cut(scan.position());
-        }
+        int position = scan.position();
+        repairs.add(() -> {
+            LOG.warn("{}: truncating the torn end of the log at entry {}; it had never been flushed", what, next);
+            if (next == segment.first()) {
+                segment.delete();
+            } else {
+                segment.cut(position);
+            }
+        });
         return next;
     }
 
@@ -176,7 +205,7 @@ final class LogTailCheck {
     }
 
     /** Returns the newest valid snapshot, and adds the invalid ones to {@code bad}. */
-    private Optional<Path> newestSnapshot(List<Path> bad) throws IOException {
+    private Optional<Path> newestSnapshot() throws IOException {
         var good = new ArrayList<Path>();
         if (!Files.isDirectory(directory.snapshots())) {
             return Optional.empty();
@@ -205,7 +234,6 @@ final class LogTailCheck {
     private static boolean isGood(Path snapshot) throws IOException {
         try {
             if (!Files.exists(md5(snapshot))) {
-                LOG.warn("{} has no checksum file, so it is incomplete and is moved aside", snapshot);
                 return false;
             }
             MD5FileUtil.verifySavedMD5(snapshot.toFile(), MD5FileUtil.computeMd5ForFile(snapshot.toFile()));
@@ -216,15 +244,12 @@ final class LogTailCheck {
             if (DescriptorShortage.isCauseOf(e)) {
                 throw e;
             }
-            LOG.warn("{} is damaged and is moved aside: {}", snapshot, e.getMessage());
+            LOG.warn("{} is damaged: {}", snapshot, e.getMessage());
             return false;
         }
     }
 
     private static RaftStartException damaged(String what) {
-        return new RaftStartException(
-                Kind.DAMAGED,
-                "the Raft log is damaged: " + what,
-                "restore the directory, or format a new one and let this node join again");
+        return new RaftStartException(Kind.DAMAGED, "the Raft log is damaged: " + what, RaftFiles.DAMAGE_HINT);
     }
 }

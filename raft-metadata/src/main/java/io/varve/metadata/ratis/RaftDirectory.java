@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Raft directory of one voter.
@@ -38,6 +39,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * standings           the first disk id and the last incarnation of each other voter
  * rebuilding          while this voter's state is being rebuilt from the quorum's
  * recovery/           while {@link RaftRecovery} moves its files into place; before-recovery/ is the log that it replaced
+ * damaged/            the files of the last vote that was replaced because they were damaged
  * CLUSTER-ID/         what Ratis keeps: current/ (log, term and vote), sm/ (snapshots); and {@code applied}: the last index known to be flushed
  * </pre>
  *
@@ -49,7 +51,7 @@ public final class RaftDirectory implements Closeable {
     private static final String LOCK = "lock";
     private static final String EVER_STARTED = "everStarted";
     private static final String NOTED = "noted";
-    private static final String INCARNATION = "life";
+    static final String INCARNATION = "life";
     private static final String ADMITTED = "admitted";
     private static final String LATER = "later";
 
@@ -57,7 +59,7 @@ public final class RaftDirectory implements Closeable {
     private final RaftIdentity identity;
     private final RaftFormat format;
     private final KnownIncarnations incarnations;
-    private final FileChannel lock;
+    private final @Nullable FileChannel lock;
     private volatile VoterSet voters; // volatile: written under the lock, read by every thread
 
     /** The response to a voter that asks whether it may start. */
@@ -71,7 +73,11 @@ public final class RaftDirectory implements Closeable {
     }
 
     private RaftDirectory(
-            Path directory, RaftFormat format, VoterSet voters, KnownIncarnations incarnations, FileChannel lock) {
+            Path directory,
+            RaftFormat format,
+            VoterSet voters,
+            KnownIncarnations incarnations,
+            @Nullable FileChannel lock) {
         this.voters = voters;
         this.directory = directory;
         this.identity = format.identity();
@@ -145,7 +151,7 @@ public final class RaftDirectory implements Closeable {
             throw new RaftStartException(
                     Kind.DISK_LOST,
                     "the Raft log of node " + identity.nodeId() + " is missing from " + directory,
-                    "restore it, or format a new directory and let this node join again");
+                    RaftFiles.DAMAGE_HINT);
         }
         long free = RaftFiles.freeBytes(directory);
         if (free < freeSpaceMinBytes) {
@@ -167,6 +173,17 @@ public final class RaftDirectory implements Closeable {
     /** Opens a directory without any check, for a caller that holds its lock. */
     static RaftDirectory underLock(Path directory, RaftFormat format, FileChannel lock) throws IOException {
         return new RaftDirectory(directory, format, VoterFile.read(directory), KnownIncarnations.open(directory), lock);
+    }
+
+    /** Opens a directory for access to its log, without a lock and even if its small files are damaged. */
+    static RaftDirectory inspect(Path directory, RaftFormat format) throws IOException {
+        VoterSet voters;
+        try {
+            voters = VoterFile.read(directory);
+        } catch (RaftStartException damaged) {
+            voters = VoterSet.NONE;
+        }
+        return new RaftDirectory(directory, format, voters, KnownIncarnations.none(directory), null);
     }
 
     private static void checkGroups(Path directory, RaftIdentity identity) throws IOException {
@@ -397,7 +414,7 @@ public final class RaftDirectory implements Closeable {
     /** Deletes the files of a first start that was interrupted before it stored a term or vote. */
     void removeUnusedGroup() throws IOException {
         var group = group();
-        if (!firstStart() || !Files.isDirectory(group) || Files.exists(current().resolve("raft-meta"))) {
+        if (!firstStart() || !Files.isDirectory(group) || Files.exists(current().resolve(TermFile.NAME))) {
             return;
         }
         try (var entries = Files.walk(group)) {
@@ -448,6 +465,8 @@ public final class RaftDirectory implements Closeable {
 
     @Override
     public void close() throws IOException {
-        lock.close();
+        if (lock != null) {
+            lock.close();
+        }
     }
 }

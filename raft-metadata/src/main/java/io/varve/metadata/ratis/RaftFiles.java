@@ -14,6 +14,10 @@ import java.util.Optional;
 
 /** {@link SmallFile} for the Raft directory, which is always on the real file system and where a damaged file stops the start. */
 final class RaftFiles {
+    /** The way out where the voter cannot be replaced, because the other voters are not a majority. */
+    static final String DAMAGE_HINT =
+            "restore the file, or run varve node recover-quorum on a voter whose log is intact (docs/operations/metadata-quorum.md)";
+
     private static final FileStore FILES = new BoundedFiles(new RealFiles(), Integer.MAX_VALUE);
 
     private RaftFiles() {}
@@ -48,9 +52,6 @@ final class RaftFiles {
     }
 
     static RaftStartException damaged(Path file, String why) {
-        return new RaftStartException(
-                RaftStartException.Kind.DAMAGED,
-                file + " is damaged: " + why,
-                "restore it, or format a new directory and let this node join again");
+        return new RaftStartException(RaftStartException.Kind.DAMAGED, file + " is damaged: " + why, DAMAGE_HINT);
     }
 }

@@ -5,12 +5,9 @@ import io.varve.metadata.VoterSet;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.SnapshotCodec;
 import java.io.IOException;
-import java.io.Reader;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Properties;
 import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
 import org.apache.ratis.util.MD5FileUtil;
 
@@ -22,8 +19,7 @@ final class RaftRebuild {
 
     static final String UNFINISHED = "rebuilding";
     private static final String BEGUN = "begun";
-    private static final String META = "raft-meta";
-    private static final String CONFIGURATION = "raft-meta.conf";
+    static final String CONFIGURATION = "raft-meta.conf";
 
     private final RaftDirectory directory;
 
@@ -64,7 +60,7 @@ final class RaftRebuild {
         Files.deleteIfExists(directory.current().resolveSibling(AppliedMark.NAME)); // It refers to the deleted log.
         writeSnapshot(image);
         writeVoters(voters);
-        writeVote(image.term());
+        new TermFile(directory.current()).raiseTo(image.term(), directory.voterName());
         RaftFiles.forceDirectory(directory.current().resolveSibling("."));
         directory.admitIncarnation(incarnation);
         cancel(directory);
@@ -82,21 +78,6 @@ final class RaftRebuild {
         if (voters.isKnown()) {
             RaftFiles.replace(directory.current(), CONFIGURATION, VoterPeers.entry(voters));
             directory.noteVoters(voters);
-        }
-    }
-
-    /** Stores a vote for this voter itself, so that it cannot vote again in a term in which it may have voted. */
-    private void writeVote(long term) throws IOException {
-        var file = directory.current().resolve(META);
-        var known = new Properties();
-        if (Files.exists(file)) {
-            try (Reader in = Files.newBufferedReader(file)) {
-                known.load(in);
-            }
-        }
-        if (Long.parseLong(known.getProperty("term", "0")) < term) {
-            var text = "term=" + term + "\nvotedFor=" + directory.voterName() + "\n";
-            RaftFiles.replace(directory.current(), META, text.getBytes(StandardCharsets.UTF_8));
         }
     }
 

@@ -62,7 +62,7 @@ public final class RaftRecovery implements Closeable {
 
     /** @throws RaftStartException if a recovery of this directory was interrupted */
     static void requireFinished(Path directory) {
-        if (Files.exists(directory.resolve(COMMITTED))) {
+        if (isInterrupted(directory)) {
             throw new RaftStartException(
                     Kind.DAMAGED,
                     "the recovery of the metadata quorum in " + directory + " was interrupted",
@@ -72,6 +72,10 @@ public final class RaftRecovery implements Closeable {
 
     /** Returns whether an earlier recovery still needs {@link #finish}. */
     public boolean isInterrupted() {
+        return isInterrupted(directory);
+    }
+
+    static boolean isInterrupted(Path directory) {
         return Files.exists(directory.resolve(COMMITTED));
     }
 
@@ -95,7 +99,7 @@ public final class RaftRecovery implements Closeable {
                             + (format.votes() ? " contains no log" : " does not belong to a voter"),
                     "run this command on a voter that still has its disk");
         }
-        RaftDirectory opened = RaftDirectory.underLock(directory, format, lock);
+        RaftDirectory opened = RaftDirectory.inspect(directory, format);
         Optional<Path> snapshot = new LogTailCheck(opened, RatisProperties.MAX_ENTRY_BYTES).run();
         MetadataImage image = MetadataImage.EMPTY;
         Instant lastWritten = Instant.EPOCH;

@@ -6,6 +6,8 @@ import io.varve.metadata.ratis.RaftStartException.Kind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -21,6 +23,8 @@ public final class RaftVote {
 
     /** The files that a former voter leaves in addition to its log. */
     private static final List<String> LEFT_OVER = List.of("everStarted", "noted", "life", "standings", "rebuilding");
+
+    private static final String DAMAGED = "damaged";
 
     private RaftVote() {}
 
@@ -50,6 +54,31 @@ public final class RaftVote {
         try (var lock = RaftDirectory.lock(directory)) {
             var present = present(directory, identity);
             IdentityFile.write(directory, new RaftFormat(identity, List.of(), present.diskId(), Optional.empty()));
+        }
+    }
+
+    /**
+     * Makes this node an observer whatever the state of its files, and moves them to {@code damaged}, where they replace those of an earlier vote.
+     * The vote is given up first, so an interruption leaves an observer.
+     */
+    public static void setAside(Path directory, RaftIdentity identity) throws IOException {
+        try (var lock = RaftDirectory.lock(directory)) {
+            Path aside = directory.resolve(DAMAGED);
+            Path group = RaftDirectory.group(directory, identity);
+            if (Files.exists(group)) {
+                clear(aside);
+            }
+            Files.createDirectories(aside);
+            IdentityFile.write(directory, new RaftFormat(identity, List.of(), UUID.randomUUID(), Optional.empty()));
+            var names = new ArrayList<>(LEFT_OVER);
+            names.addAll(List.of(VoterFile.NAME, identity.clusterId().toString()));
+            for (var name : names) {
+                if (Files.exists(directory.resolve(name))) {
+                    Files.move(directory.resolve(name), aside.resolve(name), StandardCopyOption.REPLACE_EXISTING);
+                }
+            }
+            RaftFiles.forceDirectory(aside);
+            RaftFiles.forceDirectory(directory);
         }
     }
 

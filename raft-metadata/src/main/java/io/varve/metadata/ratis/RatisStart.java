@@ -83,6 +83,7 @@ final class RatisStart {
         boolean again = directory.hasGroup();
         if (again) {
             new LogTailCheck(directory, RatisProperties.MAX_ENTRY_BYTES).run();
+            RaftCheck.beforeStart(directory);
         }
         var group = RaftGroupId.valueOf(settings.identity().clusterId());
         var listeners = new Listeners();

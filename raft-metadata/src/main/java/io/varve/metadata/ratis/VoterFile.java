@@ -11,7 +11,7 @@ import java.util.TreeMap;
 /** Stores the last known voters in the Raft directory. A starting node contacts them first, and they may differ from the configured ones. */
 public final class VoterFile {
 
-    private static final String NAME = "voters";
+    static final String NAME = "voters";
     private static final String INDEX = "index";
 
     private VoterFile() {}
