@@ -17,6 +17,7 @@ import io.varve.storage.DataDirectory;
 import io.varve.storage.DirectoryIdentity;
 import io.varve.storage.LogId;
 import io.varve.storage.file.RealFiles;
+import io.varve.storage.file.SmallFile;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;
@@ -29,6 +30,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -88,6 +90,115 @@ class DumpRecordsTest {
         assertThat(run("dump-records", node, "-t", "orders")).isEqualTo(1);
         assertThat(values()).containsExactly("a", "d");
         assertThat(err.toString()).contains("partition 0: offsets 1 to 2 could not", "offsets from 4 on");
+    }
+
+    @Test
+    void shouldPrintEveryRecordWhicheverBitOfOneCopyIsFlipped() throws IOException {
+        Path node = node("one");
+        Path live = write(node, ORDERS, 0, batch(0, 1, "a"), batch(1, 1, "b"), batch(2, 1, "c"));
+        setAside(live);
+        write(node, ORDERS, 0, batch(0, 1, "a"), batch(1, 1, "b"), batch(2, 1, "c"), batch(3, 1, "d"));
+        name(node);
+        Path segment = live.resolve("0".repeat(20) + ".log");
+        byte[] whole = Files.readAllBytes(segment);
+
+        for (int at = whole.length / 4; at < whole.length / 2; at++) {
+            byte[] bytes = whole.clone();
+            bytes[at] ^= (byte) (1 << at % 8);
+            Files.write(segment, bytes);
+            assertThat(run("dump-records", node, "-t", "orders"))
+                    .as("byte %d: %s", at, err)
+                    .isZero();
+            assertThat(values()).as("byte %d", at).containsExactly("a", "b", "c", "d");
+        }
+    }
+
+    @Test
+    void shouldCombineCopiesOfWhichNoneIsWhole() throws IOException {
+        Path one = node("one");
+        Path two = node("two");
+        setAside(write(
+                one,
+                ORDERS,
+                0,
+                flipped(batch(0, 1, "a")),
+                batch(1, 1, "b"),
+                flipped(batch(2, 1, "c")),
+                batch(3, 1, "d")));
+        write(one, ORDERS, 0);
+        write(two, ORDERS, 0, batch(0, 1, "a"), flipped(batch(1, 1, "b")), flipped(batch(2, 1, "c")));
+        name(one);
+
+        assertThat(run("dump-records", one, two, "-t", "orders")).isEqualTo(1);
+        assertThat(values()).containsExactly("a", "b", "d");
+        assertThat(err.toString()).contains("offsets 2 to 2 could not").doesNotContain("offsets 0", "offsets from");
+    }
+
+    @Test
+    void shouldNotFillAGapWithRecordsOfAnotherHistory() throws IOException {
+        Path one = node("one");
+        Path two = node("two");
+        write(one, ORDERS, 0, batch(0, 1, "a"), flipped(batch(1, 2, "b")), batch(2, 2, "c"));
+        write(two, ORDERS, 0, batch(0, 1, "a"), batch(1, 1, "uncommitted"));
+        name(one);
+
+        assertThat(run("dump-records", one, two, "-t", "orders")).isEqualTo(1);
+        assertThat(values()).containsExactly("a", "c");
+    }
+
+    @Test
+    void shouldFillACompactedRangeOnlyWithWhatCompactionKept() throws IOException {
+        Path one = node("one");
+        Path two = node("two");
+        Path three = node("three");
+        byte[] kept = batch(0, 1, "a");
+        byte[] compacted = batch(1, 1, "compacted");
+        compacted(write(one, ORDERS, 0, flipped(kept), flipped(compacted), batch(2, 1, "c"), batch(3, 1, "d")), 3);
+        write(two, ORDERS, 0, kept, batch(1, 1, "deleted"), batch(2, 1, "tombstone"));
+        compacted(write(three, ORDERS, 0, kept, batch(1, 1, "compacted later"), batch(2, 1, "c")), 3);
+        name(one);
+
+        assertThat(run("dump-records", one, two, "-t", "orders")).isEqualTo(1);
+        assertThat(values()).containsExactly("a", "c", "d");
+        assertThat(err.toString()).contains("offsets 1 to 1", "deleted keys");
+
+        assertThat(run("dump-records", one, two, three, "-t", "orders")).isZero();
+        assertThat(values()).containsExactly("a", "compacted later", "c", "d");
+    }
+
+    @Test
+    void shouldContinueAtTheNextIndexEntryAfterALostHeader() throws IOException {
+        byte[] first = batch(0, 1, "a");
+        Path log = write(node("one"), ORDERS, 0, first, new byte[first.length], batch(2, 1, "c"));
+        ByteBuffer entry = ByteBuffer.allocate(16).putLong(2).putInt(2 * first.length);
+        CRC32C crc = new CRC32C();
+        crc.update(new byte[Long.BYTES]);
+        crc.update(entry.array(), 0, 12);
+        Files.write(
+                log.resolve("0".repeat(20) + ".index"),
+                entry.putInt((int) crc.getValue()).array());
+
+        assertThat(run("dump-records", log)).isEqualTo(1);
+        assertThat(values()).containsExactly("a", "c");
+        assertThat(err.toString()).contains("offsets 1 to 1 could not");
+    }
+
+    private static void setAside(Path log) throws IOException {
+        Files.move(log, log.resolveSibling(log.getFileName() + ".1700000000000.damaged"));
+    }
+
+    private static void compacted(Path log, long tombstoneHorizon) throws IOException {
+        ByteBuffer mark = ByteBuffer.allocate(32)
+                .putLong(tombstoneHorizon)
+                .putLong(tombstoneHorizon)
+                .putLong(-1);
+        SmallFile.replace(FILES, log.resolve("compaction"), 0x5652_5643_4f4d_5031L, mark.clear());
+    }
+
+    private static byte[] flipped(byte[] batch) {
+        byte[] bytes = batch.clone();
+        bytes[bytes.length - 2] ^= 1;
+        return bytes;
     }
 
     @Test

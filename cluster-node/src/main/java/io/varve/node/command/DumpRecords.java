@@ -43,7 +43,7 @@ public final class DumpRecords implements Callable<Integer> {
             paramLabel = "PATH",
             arity = "1..*",
             description = "With --topic, the storage directories of one or more nodes; each partition is read from its"
-                    + " most up-to-date replica. Without --topic, a partition's directory, such as logs/TOPIC_ID-0,"
+                    + " most up-to-date replica, whose gaps are filled from the other replicas and from .damaged logs. Without --topic, a partition's directory, such as logs/TOPIC_ID-0,"
                     + " or a segment file.")
     private List<Path> paths = List.of();
 
@@ -71,7 +71,7 @@ public final class DumpRecords implements Callable<Integer> {
         if (topic == null) {
             requireLogs();
             for (Path path : paths) {
-                dump.print(path);
+                lost.addAll(dump.print(path));
             }
         } else {
             StoredTopic found = find(topic.strip());
@@ -125,7 +125,7 @@ public final class DumpRecords implements Callable<Integer> {
                 .filter(one -> one.label().equals(wanted) || one.id().equals(wanted))
                 .toList();
         List<StoredTopic> inUse =
-                matching.stream().filter(one -> !one.partitions().isEmpty()).toList();
+                matching.stream().filter(one -> !one.copies().isEmpty()).toList();
         if (inUse.size() == 1) {
             return inUse.get(0);
         }
@@ -154,7 +154,7 @@ public final class DumpRecords implements Callable<Integer> {
 
     private void noteMissingPartitions(StoredTopic found) {
         TopicNamesFile.Topic known = found.known();
-        Set<Integer> present = found.partitions().keySet();
+        Set<Integer> present = found.copies().keySet();
         if (known != null && present.size() < known.partitions()) {
             PrintWriter err = spec.commandLine().getErr();
             err.println(("note: these files have records of %d of the %d partitions of topic %s; the remaining"

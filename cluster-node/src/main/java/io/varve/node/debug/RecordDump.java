@@ -95,8 +95,8 @@ public final class RecordDump {
         return openRecords;
     }
 
-    /** Prints one segment file, or all segments of a partition's directory in offset order. */
-    public void print(Path path) throws IOException {
+    /** Prints one segment file, or all segments of a partition's directory in offset order. Returns a line for each gap in them. */
+    public List<String> print(Path path) throws IOException {
         String folder = folderOf(path);
         SegmentFiles files = new SegmentFiles(path);
         print(
@@ -107,6 +107,7 @@ public final class RecordDump {
                 files,
                 0);
         damagedBatches += files.damagedBatches();
+        return files.gaps();
     }
 
     /** Returns the segments in offset order. Their names are zero-padded base offsets, so sorting by name is enough. */

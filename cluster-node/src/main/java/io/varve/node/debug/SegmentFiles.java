@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.debug;
 
-import io.varve.storage.SegmentDump;
+import io.varve.record.BatchHeader;
 import io.varve.storage.directory.DirectoryDump;
 import io.varve.storage.file.RealFiles;
+import io.varve.storage.segment.SegmentSalvage;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 
 /** Reads the intact batches of a segment file, or of all segments in a partition's directory. <i>Confined to one thread.</i> */
 final class SegmentFiles implements RecordDump.Source {
     private final Path path;
     private long damagedBatches;
+    private List<String> gaps = List.of();
 
     SegmentFiles(Path path) {
         this.path = path;
@@ -27,34 +27,38 @@ final class SegmentFiles implements RecordDump.Source {
         return damagedBatches;
     }
 
-    @Override
-    public void read(DirectoryDump.Visitor visitor) throws IOException {
-        AtomicLong damaged = new AtomicLong();
-        for (Path segment : Files.isDirectory(path) ? RecordDump.segments(path) : List.of(path)) {
-            try (FileChannel file = FileChannel.open(segment)) {
-                SegmentDump.read(new RealFiles(), segment, batch -> {
-                    if (batch.problem().isEmpty()) {
-                        visit(file, batch, visitor);
-                    } else if (DumpedBatch.of(batch).damaged()) {
-                        damaged.incrementAndGet();
-                    }
-                });
-            } catch (UncheckedIOException e) {
-                throw e.getCause();
-            }
-        }
-        damagedBatches = damaged.get();
+    /** Describes the offsets that the last complete {@link #read} lacked between intact batches. */
+    List<String> gaps() {
+        return gaps;
     }
 
-    private static void visit(FileChannel file, SegmentDump.Batch batch, DirectoryDump.Visitor visitor) {
-        try {
-            ByteBuffer whole = ByteBuffer.allocate((int) batch.sizeBytes());
-            while (whole.hasRemaining() && file.read(whole, batch.position() + whole.position()) > 0) {
-                continue;
+    @Override
+    public void read(DirectoryDump.Visitor visitor) throws IOException {
+        var pass = new SegmentSalvage.Listener() {
+            final List<String> lacking = new ArrayList<>();
+            long nextOffset = -1;
+            long damaged;
+
+            @Override
+            public void intact(long position, ByteBuffer batch, boolean isCorrected) throws IOException {
+                long base = BatchHeader.baseOffset(batch, 0);
+                if (nextOffset >= 0 && base > nextOffset) {
+                    lacking.add("offsets " + nextOffset + " to " + (base - 1) + " could not be read from " + path);
+                }
+                nextOffset = BatchHeader.nextOffset(batch, 0);
+                visitor.visit(batch);
             }
-            visitor.visit(whole.flip());
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+
+            @Override
+            public void damaged(long offset, int crc) {
+                nextOffset = nextOffset < 0 ? offset : nextOffset;
+                damaged++;
+            }
+        };
+        for (Path segment : Files.isDirectory(path) ? RecordDump.segments(path) : List.of(path)) {
+            SegmentSalvage.read(new RealFiles(), segment, pass);
         }
+        damagedBatches = pass.damaged;
+        gaps = pass.lacking;
     }
 }

@@ -27,6 +27,11 @@ public record StoredLog(LogId id, Path directory, Path folder) {
         return !folder.endsWith(id.toString());
     }
 
+    /** Returns whether the log was set aside because the metadata did not know it. */
+    boolean isStray() {
+        return folder.toString().endsWith(".stray");
+    }
+
     /** Returns the total size of the log's segments. */
     public long sizeBytes() throws IOException {
         long bytes = 0;

@@ -86,6 +86,14 @@ public record StoredTopic(String id, TopicNamesFile.@Nullable Topic known, List<
         return known == null ? id : known.name();
     }
 
+    /** Returns all logs by partition, except for the partitions that have only stray logs. */
+    public SortedMap<Integer, List<StoredLog>> copies() {
+        SortedMap<Integer, List<StoredLog>> copies = logs.stream()
+                .collect(Collectors.groupingBy(log -> log.id().partition(), TreeMap::new, Collectors.toList()));
+        copies.values().removeIf(some -> some.stream().allMatch(StoredLog::isStray));
+        return copies;
+    }
+
     /** Returns the logs that were not set aside, by partition. */
     public SortedMap<Integer, List<StoredLog>> partitions() {
         return logs.stream()
