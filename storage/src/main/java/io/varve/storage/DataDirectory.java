@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -23,7 +24,7 @@ import java.util.function.Consumer;
  * checkpoints         high watermark, recovery point and log start offset of all logs; replaced as a whole
  * timers              the ages of the active segments and the position of the scrub; replaced as a whole
  * journal/NN.journal  batches of many logs that were flushed together
- * logs/ID/            BASE.log, .index, .timeindex and .producers, and the marker file damaged
+ * logs/ID/            BASE.log, .index, .timeindex and .producers, the list holes, and the marker file damaged
  * </pre>
  *
  * <p>Only {@link #open}, {@link #delete}, {@link #setAside}, {@link #startAfresh} and {@link #close} wait for another
@@ -97,10 +98,20 @@ public interface DataDirectory extends AutoCloseable {
     PartitionLog startAfresh(LogId id) throws LogException;
 
     /**
-     * Deletes the damaged logs that were moved aside more than {@code age} ago, and the oldest ones in excess of
-     * {@code most}. Returns the number of logs deleted.
+     * Puts a damaged log back into service with the records below its recovery point (H9). The controller must know that the replica may have
+     * lost records. The result is still damaged if the log's leader epochs or all its files are lost.
      */
-    int deleteDamaged(Duration age, int most) throws LogException;
+    PartitionLog resume(LogId id) throws LogException;
+
+    /** Returns the logs of which a replaced copy is kept as {@code logs/ID.MILLIS.damaged}. */
+    Set<LogId> replacedLogs() throws LogException;
+
+    /** Works like {@link LogRepair#donate} on the replaced copies of a log, newest first (H5). */
+    Optional<Donation> donateReplaced(LogId id, long offset, long endOffset, int leaderEpoch, int maxBytes)
+            throws LogException;
+
+    /** Deletes the replaced copies of a log. The caller must have verified another copy (H10). */
+    void deleteReplaced(LogId id) throws LogException;
 
     /**
      * Verifies the files that all logs share, and rewrites any that are damaged.

@@ -31,8 +31,8 @@ public interface LogListener {
     void onFailure(LogException cause, long writtenEndOffset, long flushedEndOffset);
 
     /**
-     * Reports confirmed damage that a read or the scrub found in data that had been durable (P34). The log stays in
-     * service unless the listener calls {@link PartitionLog#markDamaged}. The same damage may be reported again.
+     * Reports a new {@link PartitionLog#holes hole} that a read or the scrub has found (H1). The log stays in
+     * service unless the listener calls {@link PartitionLog#markDamaged}.
      */
     default void onDamageFound(Damage damage) {}
 

@@ -132,11 +132,16 @@ public interface PartitionLog {
     int lastEpoch();
 
     /**
-     * Returns the damage that took the log out of service, if any: recovery found corrupt bytes that it must not
-     * truncate (P34), or {@link #markDamaged} was called, possibly before a restart. A damaged log accepts no appends
+     * Returns the damage that took the log out of service, if any: recovery found that it may have lost its end
+     * (H9) or its leader epochs, or {@link #markDamaged} was called, possibly before a restart. A damaged log accepts no appends
      * and fails every read with DAMAGED.
      */
     Optional<Damage> damage();
+
+    /** Returns the known holes in offset order. The log stays in service, and a read fails with DAMAGED only at a hole (H1). */
+    List<Hole> holes();
+
+    LogRepair repair();
 
     /** Returns the failure because of which the log refuses {@link #stage}, if any. {@link #reopen()} clears it. */
     Optional<LogException> failure();
@@ -184,7 +189,9 @@ public interface PartitionLog {
      * Visits, in order, the header of every written batch that ends above {@code fromOffset}. The producer state is
      * rebuilt from these headers (P41). A control batch is visited whole, after its CRC was checked (T17).
      */
-    void replayBatches(long fromOffset, BatchVisitor visitor) throws LogException;
+    default void replayBatches(long fromOffset, BatchVisitor visitor) throws LogException {
+        replayBatches(fromOffset, Long.MAX_VALUE, visitor);
+    }
 
     /** Visits the headers of the batches that end above {@code fromOffset} and at or below {@code endOffset}. */
     void replayBatches(long fromOffset, long endOffset, BatchVisitor visitor) throws LogException;
@@ -195,15 +202,14 @@ public interface PartitionLog {
      * @param nextOffset the offset at which the next call should continue
      * @param bytes the number of batch bytes that were read
      * @param repaired the number of damaged indexes that were rebuilt
-     * @param finished whether all sealed segments have been checked
+     * @param damaged the number of holes that were passed
+     * @param finished whether the whole log has been checked
      */
-    record Scrubbed(long nextOffset, long bytes, int repaired, boolean finished) {}
+    record Scrubbed(long nextOffset, long bytes, int repaired, int damaged, boolean finished) {}
 
     /**
-     * Verifies about {@code maxBytes} of the sealed segments, starting at {@code fromOffset} (0 for the first call).
-     * Damaged files that can be derived from the batches are rebuilt.
-     *
-     * @throws LogException DAMAGED if a batch is corrupt, as {@link #read} does; the listener is notified too
+     * Verifies about {@code maxBytes} of the batches, starting at {@code fromOffset} (0 for the first call).
+     * Damaged files that can be derived from the batches are rebuilt. It continues past a hole, of which the listener is notified (H4).
      */
     Scrubbed scrub(long fromOffset, int maxBytes) throws LogException;
 
@@ -300,8 +306,13 @@ public interface PartitionLog {
      * that the log never starts at {@code offset} without its snapshot (P41).
      *
      * @param producerSnapshot the producer state as of {@code offset}, or null if that is empty
+     * @param keepsOld whether a log that has records from {@code offset} on is kept as a donor, like a damaged one (H10)
      */
-    CompletableFuture<Long> resetTo(long offset, @Nullable ByteBuffer producerSnapshot);
+    CompletableFuture<Long> resetTo(long offset, @Nullable ByteBuffer producerSnapshot, boolean keepsOld);
+
+    default CompletableFuture<Long> resetTo(long offset, @Nullable ByteBuffer producerSnapshot) {
+        return resetTo(offset, producerSnapshot, false);
+    }
 
     /**
      * Durably advances the log start offset to the lower of {@code offset} and {@code highWatermark}, and deletes the

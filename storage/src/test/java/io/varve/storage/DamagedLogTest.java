@@ -10,7 +10,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.varve.storage.LogException.Kind;
 import io.varve.storage.testkit.SimFs;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -143,20 +142,9 @@ class DamagedLogTest extends LogFixture {
         assertThat(log.damage()).isEmpty();
         assertThat(Batches.readAll(log, 1000)).hasSize(4);
         assertThat(files.isDirectory(aside)).isTrue();
-        assertThat(directory.deleteDamaged(Duration.ZERO, 1)).isZero();
-        assertThat(directory.deleteDamaged(Duration.ofMillis(-1), 1)).isEqualTo(1);
-        assertThat(files.isDirectory(aside)).isFalse();
-    }
-
-    @Test
-    void shouldKeepNewestOfWhatWasSetAside() throws Exception {
-        for (int i = 0; i < 5; i++) {
-            files.createDirectories(LOGS.resolve(Directories.LOG + "." + (900_000 + i) + ".damaged"));
-        }
-        assertThat(directory.deleteDamaged(Duration.ofDays(1), 2)).isEqualTo(3);
-        assertThat(files.list(LOGS))
-                .contains(Directories.LOG + ".900004.damaged", Directories.LOG + ".900003.damaged")
-                .doesNotContain(Directories.LOG + ".900002.damaged");
+        assertThat(directory.replacedLogs()).containsExactly(Directories.LOG);
+        directory.deleteReplaced(Directories.LOG);
+        assertThat(files.list(LOGS)).containsExactly(Directories.LOG.toString());
     }
 
     @Test

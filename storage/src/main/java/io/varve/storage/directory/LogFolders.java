@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.directory;
 
+import io.varve.storage.Donation;
 import io.varve.storage.LogException;
 import io.varve.storage.LogException.Kind;
 import io.varve.storage.LogId;
 import io.varve.storage.file.FileStore;
+import io.varve.storage.segment.SetAsideLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -12,8 +14,10 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -111,24 +115,11 @@ final class LogFolders {
     }
 
     int deleteStrays(Duration age) throws LogException {
-        return delete(STRAY, age, Integer.MAX_VALUE);
-    }
-
-    int deleteDamaged(Duration age, int most) throws LogException {
-        return delete(DAMAGED, age, most);
-    }
-
-    /**
-     * Deletes, oldest first, the logs with this suffix that are older than {@code age} or in excess of {@code most}, and returns their
-     * number.
-     */
-    private int delete(String suffix, Duration age, int most) throws LogException {
         long limit = clock.millis() - age.toMillis();
         int count = 0;
         try {
-            List<MovedLog> aside = setAside(suffix);
-            for (MovedLog each : aside) {
-                if (each.millis < limit || aside.size() - count > most) {
+            for (MovedLog each : setAside(STRAY)) {
+                if (each.millis < limit) {
                     deleteFolder(logs.resolve(each.name));
                     count++;
                 }
@@ -137,6 +128,51 @@ final class LogFolders {
             throw LogException.of(logs + ": deleting logs that were moved aside", e);
         }
         return count;
+    }
+
+    /** Returns the directories of the replaced copies of each log, newest first. */
+    Map<LogId, List<Path>> replaced() throws LogException {
+        Map<LogId, List<Path>> all = new TreeMap<>();
+        try {
+            for (MovedLog each : setAside(DAMAGED)) {
+                parse(each.name.substring(0, each.name.indexOf('.')))
+                        .ifPresent(id -> all.computeIfAbsent(id, key -> new ArrayList<>())
+                                .add(0, logs.resolve(each.name)));
+            }
+        } catch (IOException e) {
+            throw LogException.of(logs + ": listing replaced logs", e);
+        }
+        return all;
+    }
+
+    Optional<Donation> donateReplaced(LogId id, long offset, long endOffset, int leaderEpoch, int maxBytes)
+            throws LogException {
+        for (Path folder : replaced().getOrDefault(id, List.of())) {
+            try {
+                Optional<Donation> found =
+                        new SetAsideLog(files, folder).donate(offset, endOffset, leaderEpoch, maxBytes);
+                if (found.isPresent()) {
+                    return found;
+                }
+            } catch (IOException e) {
+                throw LogException.of(folder + ": reading offset " + offset, e);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Renames each copy first: without its file {@code compaction}, a half-deleted one would pass for uncompacted (H11). */
+    void deleteReplaced(LogId id) throws LogException {
+        for (Path folder : replaced().getOrDefault(id, List.of())) {
+            Path doomed = folder.resolveSibling(folder.getFileName() + DELETED);
+            try {
+                files.rename(folder, doomed);
+                files.forceDirectory(logs);
+                deleteFolder(doomed);
+            } catch (IOException e) {
+                throw LogException.of(folder + ": deleting", e);
+            }
+        }
     }
 
     private record MovedLog(String name, long millis) {}

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -158,6 +159,30 @@ final class LogRegistry implements Checkpoints.Source {
             return fresh;
         } catch (IOException e) {
             throw directory.failed("recreating log " + id, e);
+        }
+    }
+
+    PartitionLog resume(LogId id) throws LogException {
+        directory.requireOpen();
+        SegmentedLog damaged = logs.get(id);
+        if (damaged == null) {
+            throw new LogException(Kind.CLOSED, "log " + id + " does not exist in this directory");
+        }
+        try {
+            directory.await(damaged.abandon());
+            directory.journal().truncate(id, 0);
+            Checkpoint stored = Objects.requireNonNullElse(
+                    damaged.checkpoint(), damagedCheckpoints.getOrDefault(id, Checkpoint.NONE));
+            damagedCheckpoints.put(id, stored);
+            SegmentedLog resumed = damaged.resumed(stored.equals(Checkpoint.NONE) ? null : stored);
+            logs.put(id, resumed);
+            if (resumed.damage().isEmpty()) {
+                damagedCheckpoints.remove(id);
+                directory.checkpoint();
+            }
+            return resumed;
+        } catch (IOException e) {
+            throw directory.failed("resuming log " + id, e);
         }
     }
 

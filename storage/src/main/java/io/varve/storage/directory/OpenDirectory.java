@@ -4,6 +4,7 @@ package io.varve.storage.directory;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.DirectoryIdentity;
 import io.varve.storage.DirectorySettings;
+import io.varve.storage.Donation;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.IoPool;
 import io.varve.storage.LogException;
@@ -25,6 +26,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -181,8 +183,24 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     }
 
     @Override
-    public int deleteDamaged(Duration age, int most) throws LogException {
-        return folders.deleteDamaged(age, most);
+    public PartitionLog resume(LogId id) throws LogException {
+        return registry.resume(id);
+    }
+
+    @Override
+    public Set<LogId> replacedLogs() throws LogException {
+        return folders.replaced().keySet();
+    }
+
+    @Override
+    public Optional<Donation> donateReplaced(LogId id, long offset, long endOffset, int leaderEpoch, int maxBytes)
+            throws LogException {
+        return folders.donateReplaced(id, offset, endOffset, leaderEpoch, maxBytes);
+    }
+
+    @Override
+    public void deleteReplaced(LogId id) throws LogException {
+        folders.deleteReplaced(id);
     }
 
     @Override
@@ -343,8 +361,12 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     }
 
     @Override
-    public void deleteFiles(LogId id) throws IOException {
-        folders.delete(id);
+    public void removeFiles(LogId id, boolean setsAside) throws IOException {
+        if (setsAside && !folders.replaced().containsKey(id)) {
+            folders.setAsideDamaged(id);
+        } else {
+            folders.delete(id);
+        }
     }
 
     @Override
@@ -376,7 +398,8 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         boolean clean = first == null
                 && failure().isEmpty()
                 && registry.logs().values().stream()
-                        .noneMatch(log -> log.failure().isPresent());
+                        .noneMatch(
+                                log -> log.failure().isPresent() || log.damage().isPresent());
         if (clean) {
             first = attempt(first, cleanStop::set);
         }

@@ -116,7 +116,20 @@ public final class SmallFile {
         if (!files.exists(path)) {
             return Optional.empty();
         }
-        ByteBuffer bytes = readRaw(files, path);
+        return content(readRaw(files, path), magic);
+    }
+
+    /** Works like {@link #read}, but a file with a lasting I/O error counts as damaged (H1). */
+    public static Optional<ByteBuffer> readTolerantly(FileStore files, Path path, long magic) throws IOException {
+        if (!files.exists(path)) {
+            return Optional.empty();
+        }
+        try (StoreFile file = TolerantFile.open(files, path)) {
+            return content(readAll(file), magic);
+        }
+    }
+
+    private static Optional<ByteBuffer> content(ByteBuffer bytes, long magic) {
         boolean whole = bytes.limit() >= CONTENT_AT
                 && bytes.getLong(0) == magic
                 && bytes.getInt(LENGTH_AT) == bytes.limit() - CONTENT_AT
@@ -127,14 +140,18 @@ public final class SmallFile {
     /** Returns all bytes of the file. */
     public static ByteBuffer readRaw(FileStore files, Path path) throws IOException {
         try (StoreFile file = files.open(path, Mode.READ)) {
-            ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(file.size()));
-            int read;
-            do {
-                int at = bytes.position();
-                read = file.read(bytes.limit(at + Math.min(bytes.capacity() - at, PIECE_BYTES)), at);
-            } while (read == PIECE_BYTES);
-            return bytes.flip();
+            return readAll(file);
         }
+    }
+
+    private static ByteBuffer readAll(StoreFile file) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(file.size()));
+        int read;
+        do {
+            int at = bytes.position();
+            read = file.read(bytes.limit(at + Math.min(bytes.capacity() - at, PIECE_BYTES)), at);
+        } while (read == PIECE_BYTES);
+        return bytes.flip();
     }
 
     public static void replaceLine(FileStore files, Path path, String text) throws IOException {

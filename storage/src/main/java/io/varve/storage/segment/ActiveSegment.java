@@ -90,7 +90,7 @@ final class ActiveSegment {
     /** Starts a new segment, unless the active segment is empty. */
     void roll() throws IOException {
         Segment last = state.segments().last();
-        if (last != null && last.sizeBytes() > 0) {
+        if (last != null && last.endOffset() > last.baseOffset()) {
             rollFrom(writerOf(last));
         }
     }

@@ -106,6 +106,7 @@ final class BatchCursor {
     }
 
     private IOException damaged(Segment segment, long at, long byteAt, String why) {
+        state.suspect.accept(at);
         return state.health.exception(new Damage(at, segment.path() + " at byte " + byteAt + ": " + why));
     }
 }

@@ -87,9 +87,8 @@ final class BatchFinder {
         }
         IndexEntry entry = floor(segment, file, offset);
         HeaderWalk walk = walk(segment, file, entry, offset);
-        if (walk.problem() != null && entry.position() > 0) {
-            LOG.warn("{}: an index entry does not point to a batch: {}", segment, walk.problem());
-            rebuild(segment, file);
+        if (walk.problem() != null && entry.position() > 0 && rebuildIfWalkable(segment, file)) {
+            LOG.warn("{}: an index entry did not point to a batch: {}", segment, walk.problem());
             walk = walk(segment, file, start(segment), offset);
         }
         if (walk.problem() != null || walk.offset() > offset || walk.position() >= segment.sizeBytes()) {
@@ -99,16 +98,25 @@ final class BatchFinder {
     }
 
     LogException damaged(Segment segment, HeaderWalk walk) {
+        if (walk.previousPosition() >= 0) { // Its header has led here.
+            verifier.suspect(walk.previousOffset());
+        }
         return damaged(segment, walk.offset(), walk.position(), String.valueOf(walk.problem()));
     }
 
     LogException damaged(Segment segment, long offset, long position, String why) {
         verifier.suspect(offset);
-        return state.health.exception(new Damage(offset, segment.path() + " at byte " + position + ": " + why));
+        Gap known = state.holes.at(offset);
+        String detail = known != null ? known.detail() : segment.path() + " at byte " + position + ": " + why;
+        return state.health.exception(new Damage(offset, detail));
     }
 
     private static HeaderWalk walk(Segment segment, StoreFile file, IndexEntry from, long offset) throws IOException {
-        HeaderWalk walk = new HeaderWalk(file, from.position(), segment.sizeBytes(), from.offset());
+        return walk(file, segment.sizeBytes(), from, offset);
+    }
+
+    static HeaderWalk walk(StoreFile file, long sizeBytes, IndexEntry from, long offset) throws IOException {
+        HeaderWalk walk = new HeaderWalk(file, from.position(), sizeBytes, from.offset());
         while (walk.next() && walk.nextOffset() <= offset) {
             walk.step();
         }
@@ -120,7 +128,7 @@ final class BatchFinder {
             return segment.index().floor(offset);
         } catch (DamagedIndexException | IOException e) {
             LOG.warn("{}: {}", segment, e.toString());
-            rebuild(segment, file);
+            rebuildIfWalkable(segment, file);
             return start(segment);
         }
     }
@@ -131,7 +139,7 @@ final class BatchFinder {
             return segment.index().offsetBefore(timestamp);
         } catch (DamagedIndexException | IOException e) {
             LOG.warn("{}: {}", segment, e.toString());
-            rebuild(segment, file);
+            rebuildIfWalkable(segment, file);
             return segment.baseOffset();
         }
     }
@@ -148,7 +156,7 @@ final class BatchFinder {
         if (segment.knowsNewestTimestamp() || !state.segments().sealed().contains(segment)) {
             return;
         }
-        if (findNewestTimestamp(segment, file)) {
+        if (findNewestTimestamp(segment, file) && state.holes.in(segment).isEmpty()) {
             rebuild(segment, file, true);
         } else {
             segment.acceptPartialNewestTimestamp();
@@ -175,6 +183,22 @@ final class BatchFinder {
         rebuild(segment, file, segment.index().hasVerifiedTimes());
     }
 
+    /** Rebuilds the index, unless a header is invalid: only the old entries can then find the batches after it (H1). */
+    boolean rebuildIfWalkable(Segment segment, StoreFile file) throws IOException {
+        if (!state.holes.in(segment).isEmpty()) {
+            return false;
+        }
+        boolean isSealed = segment != state.segments().last();
+        HeaderWalk walk = walk(segment, file, start(segment), Long.MAX_VALUE);
+        if (walk.problem() != null || (isSealed && walk.offset() != segment.endOffset())) {
+            verifier.suspect(walk.previousPosition() < 0 ? walk.offset() : walk.previousOffset());
+            verifier.suspect(walk.offset());
+            return false;
+        }
+        rebuild(segment, file);
+        return true;
+    }
+
     private void rebuild(Segment segment, StoreFile file, boolean newestIsKnown) {
         if (!segment.index().beginRebuild()) {
             return;
@@ -193,6 +217,9 @@ final class BatchFinder {
             HeaderWalk walk = builder.walkAll(file, segment.sizeBytes());
             if (walk.problem() == null) {
                 segment.index().seal(walk.offset(), (int) walk.position(), builder.newestTimestamp());
+                if (segment.newestTimestamp() == Long.MAX_VALUE) { // A hole has hidden its age.
+                    segment.publish(segment.endOffset(), segment.sizeBytes(), builder.newestTimestamp());
+                }
             }
         } catch (IOException e) { // the disk may be full; reads still work by walking from the start
             LOG.warn("{}: could not build its index: {}", segment, e.toString());

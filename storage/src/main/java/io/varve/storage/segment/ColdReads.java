@@ -8,6 +8,7 @@ import io.varve.record.BatchHeader;
 import io.varve.storage.BatchVisitor;
 import io.varve.storage.LogException;
 import io.varve.storage.LogException.Kind;
+import io.varve.storage.LogSettings;
 import io.varve.storage.ReadCache;
 import io.varve.storage.file.StoreFile;
 import java.io.IOException;
@@ -25,12 +26,18 @@ final class ColdReads {
     private static final int STEP_BYTES = 128 << 10;
 
     private final LogState state;
+    private final DamageVerifier verifier;
     private final BatchFinder finder;
     private final ReadSharing sharing = new ReadSharing();
 
     ColdReads(LogState state, LogWriter writer) {
         this.state = state;
-        finder = new BatchFinder(state, new DamageVerifier(state, writer, this));
+        verifier = new DamageVerifier(state, writer, this);
+        finder = new BatchFinder(state, verifier);
+    }
+
+    DamageVerifier verifier() {
+        return verifier;
     }
 
     BatchFinder finder() {
@@ -104,6 +111,9 @@ final class ColdReads {
             throws IOException {
         long position = from.position();
         long firstSize = BatchHeader.sizeInBytes(from.header(), from.at());
+        if (firstSize > Math.max(state.settings().maxBatchBytes(), LogSettings.DEFAULT.maxBatchBytes())) {
+            throw finder.damaged(segment, from.offset(), position, "a batch declares " + firstSize + " bytes");
+        }
         int wanted = (int) Math.min(Math.max(firstSize, maxBytes), segment.sizeBytes() - position);
         ByteBuf buffer = allocator.directBuffer(wanted, wanted);
         try {
@@ -112,7 +122,10 @@ final class ColdReads {
             EpochChain chain = state.chain();
             long offset = from.offset();
             int at = 0;
-            while (at + BatchHeader.SIZE_BYTES <= read) {
+            if (read < BatchHeader.SIZE_BYTES) {
+                throw finder.damaged(segment, offset, position, "the batch cannot be read");
+            }
+            while (at + BatchHeader.SIZE_BYTES <= read && offset < segment.endOffset()) {
                 long size = (long) bytes.getInt(at + BatchHeader.LENGTH_AT) + BatchHeader.PREFIX_BYTES;
                 if (size <= wanted - at) {
                     read = extend(file, position, bytes, at + size, wanted);
@@ -122,7 +135,11 @@ final class ColdReads {
                 }
                 String problem = BatchVerifier.problem(bytes, at, read - at, Integer.MAX_VALUE, offset, chain);
                 if (problem != null) {
-                    throw finder.damaged(segment, offset, position + at, problem);
+                    LogException damage = finder.damaged(segment, offset, position + at, problem);
+                    if (at == 0) {
+                        throw damage;
+                    }
+                    break; // H1: the batches before a hole are served.
                 }
                 if (BatchHeader.nextOffset(bytes, at) > end) {
                     break;
@@ -163,13 +180,14 @@ final class ColdReads {
             long from = next;
             next = withSegmentTransient(segmentOf(from), (segment, file) -> {
                 HeaderWalk walk = finder.find(segment, file, from);
-                while (walk.offset() < end && walk.next()) {
-                    if (walk.nextOffset() > written) { // otherwise the following batches would be skipped silently
+                while (walk.offset() < Math.min(end, segment.endOffset()) && walk.next()) {
+                    long limit = Math.min(written, segment.endOffset());
+                    if (walk.nextOffset() > limit) { // otherwise the following batches would be skipped silently
                         throw finder.damaged(
                                 segment,
                                 walk.offset(),
                                 walk.position(),
-                                "the segment ends at offset " + walk.nextOffset() + ", but the log ends at " + written);
+                                "the batch ends at offset " + walk.nextOffset() + ", but the segment ends at " + limit);
                     }
                     if (walk.nextOffset() > end) {
                         return end;

@@ -34,7 +34,15 @@ final class CompactionFile {
     }
 
     static boolean isIntact(FileStore files, Path path) throws IOException {
-        return SmallFile.read(files, path, MAGIC).isPresent();
+        return SmallFile.readTolerantly(files, path, MAGIC).isPresent();
+    }
+
+    /** Returns {@link CompactionMark#changedEndOffset} of a log that is not open. */
+    static long changedEndOffset(FileStore files, Path log) throws IOException {
+        Path path = log.resolve(NAME);
+        return SmallFile.readTolerantly(files, path, MAGIC)
+                .map(bytes -> CompactionMark.of(bytes).changedEndOffset())
+                .orElse(files.exists(path) ? Long.MAX_VALUE : 0);
     }
 
     CompactionMark mark() {
@@ -49,9 +57,12 @@ final class CompactionFile {
             mark = CompactionMark.NONE;
             return;
         }
-        Optional<ByteBuffer> content = SmallFile.read(files, path, MAGIC);
+        Optional<ByteBuffer> content = SmallFile.readTolerantly(files, path, MAGIC);
         if (content.isPresent()) {
-            mark = CompactionMark.of(content.get()).truncatedTo(state.offsets.writtenEnd());
+            mark = CompactionMark.of(content.get());
+            if (state.health.damage() == null) { // H9: the log may have lost its end.
+                truncateTo(state.offsets.writtenEnd());
+            }
         } else {
             mark = CompactionMark.NONE.withHorizon(state.offsets.writtenEnd());
             LOG.warn(

@@ -46,6 +46,11 @@ record CompactionMark(long compactedTo, long tombstoneHorizon, long firstTombsto
         return firstTombstone != NONE_LEFT && isTombstoneExpired(firstTombstone, nowMillis, retentionMillis);
     }
 
+    /** Returns the offset from which no finished pass has changed the log, and no tombstone or marker is missing (H11). */
+    long changedEndOffset() {
+        return Math.max(compactedTo, tombstoneHorizon);
+    }
+
     CompactionMark withHorizon(long horizon) {
         return new CompactionMark(compactedTo, Math.max(tombstoneHorizon, horizon), firstTombstone, passes);
     }

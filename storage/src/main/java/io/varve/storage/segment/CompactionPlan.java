@@ -60,7 +60,9 @@ record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil, l
     private static Optional<CompactionPlan> find(LogState state, long now, long stableOffset, boolean isDiskFull) {
         CompactionSettings settings = state.settings().compaction();
         CompactionMark mark = state.compaction.mark();
-        if (!settings.enabled() || !state.health.isUsable()) {
+        if (!settings.enabled()
+                || !state.health.isUsable()
+                || !state.holes.gaps().isEmpty()) { // H12
             return Optional.empty();
         }
         List<Segment> clean = new ArrayList<>();

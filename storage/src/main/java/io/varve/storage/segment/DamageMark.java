@@ -27,7 +27,7 @@ final class DamageMark {
             return Optional.empty();
         }
         Optional<ByteBuffer> content =
-                SmallFile.read(files, path, MAGIC).filter(bytes -> bytes.remaining() >= Long.BYTES);
+                SmallFile.readTolerantly(files, path, MAGIC).filter(bytes -> bytes.remaining() >= Long.BYTES);
         return Optional.of(content.map(bytes -> new Damage(
                         bytes.getLong(), StandardCharsets.UTF_8.decode(bytes).toString()))
                 .orElseGet(() -> new Damage(0, path + " marks the log as damaged, but its details cannot be read")));

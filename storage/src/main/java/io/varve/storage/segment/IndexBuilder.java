@@ -15,6 +15,7 @@ import org.slf4j.LoggerFactory;
  */
 final class IndexBuilder {
     private static final Logger LOG = LoggerFactory.getLogger(IndexBuilder.class);
+    private static final int DAMAGED_ENTRIES_MAX = 16;
 
     private final Segment segment;
     private final int intervalBytes;
@@ -67,6 +68,11 @@ final class IndexBuilder {
     HeaderWalk walkTo(StoreFile file, long sizeBytes, long offset) throws IOException {
         IndexEntry start = segment.index().recoverPrefix(offset, sizeBytes);
         HeaderWalk walk = new HeaderWalk(file, start.position(), sizeBytes, start.offset());
+        // H1: a damaged header must not cost the entries before it, which are the bounds of holes.
+        for (int dropped = 0; dropped < DAMAGED_ENTRIES_MAX && start.position() > 0 && !walk.next(); dropped++) {
+            start = segment.index().recoverPrefix(start.offset(), sizeBytes);
+            walk = new HeaderWalk(file, start.position(), sizeBytes, start.offset());
+        }
         if (start.position() > 0 && !walk.next()) {
             segment.index().reset(); // the entry has a valid CRC but belongs to another log
             start = new IndexEntry(segment.baseOffset(), 0, SegmentIndex.NO_TIMESTAMP);

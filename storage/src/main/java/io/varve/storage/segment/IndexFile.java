@@ -3,6 +3,7 @@ package io.varve.storage.segment;
 
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.StoreFile;
+import io.varve.storage.file.TolerantFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -66,7 +67,7 @@ final class IndexFile {
         ByteBuffer block = ByteBuffer.allocate(Math.min(count, BLOCK_ENTRIES) * ENTRY_BYTES)
                 .limit(0);
         ByteBuffer found = ByteBuffer.allocate(ENTRY_BYTES).limit(0);
-        try (StoreFile file = files.open(path(), FileStore.Mode.READ)) {
+        try (StoreFile file = TolerantFile.open(files, path())) {
             int low = 0;
             int high = count - 1;
             int blockStart = -1;
@@ -99,7 +100,7 @@ final class IndexFile {
         if (!files.exists(path())) {
             return ByteBuffer.allocate(0);
         }
-        try (StoreFile file = files.open(path(), FileStore.Mode.READ)) {
+        try (StoreFile file = TolerantFile.open(files, path())) {
             ByteBuffer all = ByteBuffer.allocate((int) Math.min(file.size(), Integer.MAX_VALUE - ENTRY_BYTES));
             file.read(all, 0);
             return all.flip();
@@ -109,7 +110,7 @@ final class IndexFile {
     /** Returns the first entry of an existing file. The caller must verify it with {@link #isEntry}. */
     ByteBuffer first() throws IOException {
         ByteBuffer entry = ByteBuffer.allocate(ENTRY_BYTES);
-        try (StoreFile file = files.open(path(), FileStore.Mode.READ)) {
+        try (StoreFile file = TolerantFile.open(files, path())) {
             file.read(entry, 0);
         }
         return entry.flip();
@@ -119,7 +120,7 @@ final class IndexFile {
     ByteBuffer last() throws IOException {
         ByteBuffer entry = ByteBuffer.allocate(ENTRY_BYTES);
         if (files.exists(path())) {
-            try (StoreFile file = files.open(path(), FileStore.Mode.READ)) {
+            try (StoreFile file = TolerantFile.open(files, path())) {
                 long size = file.size();
                 if (size >= ENTRY_BYTES && size % ENTRY_BYTES == 0) {
                     file.read(entry, size - ENTRY_BYTES);
@@ -130,7 +131,7 @@ final class IndexFile {
     }
 
     int countInFile() throws IOException {
-        try (StoreFile file = files.open(path(), FileStore.Mode.READ)) {
+        try (StoreFile file = TolerantFile.open(files, path())) {
             return (int) (file.size() / ENTRY_BYTES);
         }
     }

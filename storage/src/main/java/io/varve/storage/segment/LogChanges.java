@@ -67,7 +67,7 @@ final class LogChanges {
         Segments before = state.segments();
         int index = before.floorIndex(offset);
         Segment segment = before.all().get(index);
-        HeaderWalk at = reads.withSegment(segment, (s, file) -> reads.finder().find(s, file, offset));
+        Cut at = cutAt(segment, offset);
         long end = Math.max(at.offset(), start);
         LOG.info("log {}: truncated to {}; the log end offset was {}", state.id, end, written);
         // If the batch begins below the log start offset, all segments are deleted: a batch cannot be kept in part, and
@@ -97,7 +97,21 @@ final class LogChanges {
         } finally {
             state.offsets.endTruncation();
         }
+        state.holes.truncateTo(end, at.position());
+        reads.verifier().sealHoles();
         return end;
+    }
+
+    /** The offset and the file position at which a truncated segment ends. */
+    private record Cut(long offset, long position) {}
+
+    private Cut cutAt(Segment segment, long offset) throws IOException {
+        Gap gap = state.holes.at(offset);
+        if (gap != null) { // H7: the offsets below the cut may be committed, so they remain a hole.
+            return new Cut(offset == state.offsets.start() ? gap.baseOffset() : offset, gap.position());
+        }
+        HeaderWalk walk = reads.withSegment(segment, (s, file) -> reads.finder().find(s, file, offset));
+        return new Cut(walk.offset(), walk.position());
     }
 
     void requireNothingStaged(String what) {
@@ -118,7 +132,7 @@ final class LogChanges {
         state.home.journal().truncate(state.id, offset);
     }
 
-    private void truncate(Segment segment, HeaderWalk at) throws IOException {
+    private void truncate(Segment segment, Cut at) throws IOException {
         SegmentWriter last = SegmentWriter.resume(state, segment);
         try {
             last.truncate(at.offset(), at.position());
@@ -154,7 +168,7 @@ final class LogChanges {
      *
      * <p>An interruption therefore leaves the old log or the new one, and never a partial log that looks intact.
      */
-    long resetTo(long offset, @Nullable ByteBuffer producerSnapshot) throws IOException {
+    long resetTo(long offset, @Nullable ByteBuffer producerSnapshot, boolean keepsOld) throws IOException {
         state.health.requireUsable();
         requireNothingStaged("reset to " + offset);
         if (offset < 0) {
@@ -166,6 +180,7 @@ final class LogChanges {
                 offset,
                 state.offsets.start(),
                 state.offsets.writtenEnd());
+        boolean setsAside = keepsOld && Math.max(offset, state.offsets.start()) < state.offsets.writtenEnd(); // H10
         truncateJournal(0);
         try {
             state.offsets.beginReset(offset, producerSnapshot == null ? offset : 0);
@@ -179,7 +194,8 @@ final class LogChanges {
             for (Segment segment : before.all()) {
                 segment.retire();
             }
-            producers.withLock(() -> state.home.deleteFiles(state.id));
+            producers.withLock(() -> state.home.removeFiles(state.id, setsAside));
+            state.holes.setStartSnapshot(null);
             state.compaction.clear();
             state.truncateEpochs(0);
         } catch (IOException e) {
@@ -248,7 +264,10 @@ final class LogChanges {
         long start = state.offsets.start();
         Segment first =
                 state.segments().isEmpty() ? null : state.segments().all().get(0);
-        if (first == null || first.baseOffset() >= start || first.endOffset() <= start) {
+        if (first == null
+                || first.baseOffset() >= start
+                || first.endOffset() <= start
+                || !state.holes.in(first).isEmpty()) {
             return 0;
         }
         HeaderWalk from =
@@ -319,7 +338,7 @@ final class LogChanges {
         LogRecovery.Recovered recovered;
         try {
             SegmentWriter.writeDeferred(state, null);
-            recovered = new LogRecovery(state, known, durable).recover();
+            recovered = new LogRecovery(state, known, durable, false).recover();
         } catch (IOException e) {
             LogException cause = LogException.of("log " + state.id + ": recovery", e);
             if (cause.kind() == Kind.DISK_FULL && !(e instanceof FlushFailedException)) {
@@ -348,6 +367,7 @@ final class LogChanges {
         LOG.info("log {}: reopened; the log end offset is {}", state.id, recovered.endOffset());
         state.health.reopened();
         writer.work().accept();
+        reads.verifier().examineRecovered(recovered.suspects());
         writer.reportProgress();
         return recovered.endOffset();
     }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogCheck {
     private static final String REMEDY_FROM_REPLICA =
-            "if other replicas exist, the running node rebuilds this one once a read or the scrub finds the damage; otherwise restore the file";
+            "if other replicas exist, the running node repairs this one once a read or the scrub finds the damage; otherwise restore the file";
     private static final String REMEDY_REBUILD = "the next start or the scrub rebuilds it";
 
     private final FileStore files;
@@ -113,7 +113,11 @@ public final class LogCheck {
                         "the progress of compaction cannot be read",
                         "the next compaction pass rewrites it");
             }
-        } else if (!segment && !index && !name.equals(DamageMark.NAME) && !name.endsWith(SegmentNames.SALVAGED)) {
+        } else if (!segment
+                && !index
+                && !name.equals(DamageMark.NAME)
+                && !name.equals(LogHoles.NAME)
+                && !name.endsWith(SegmentNames.SALVAGED)) {
             check.found(new Finding(
                     log.resolve(name),
                     Severity.NOTE,

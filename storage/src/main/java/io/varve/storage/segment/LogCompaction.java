@@ -83,6 +83,10 @@ final class LogCompaction implements CompactionPass {
         }
         try {
             state.health.requireUsable();
+            if (!state.holes.gaps().isEmpty()) { // H12
+                throw new LogException(
+                        Kind.DAMAGED, "log " + state.id + ": compaction waits until its holes are repaired");
+            }
             long before = bytesRead() + bytesWritten();
             switch (phase) {
                 case PRODUCERS -> findProducers(maxBytes);

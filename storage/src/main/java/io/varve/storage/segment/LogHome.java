@@ -33,8 +33,12 @@ public interface LogHome {
     /** Durably removes the epochs that start at or above {@code endOffset}. */
     void truncateEpochs(LogId id, long endOffset) throws IOException;
 
-    /** Deletes all files of a log, atomically and durably. */
-    void deleteFiles(LogId id) throws IOException;
+    /**
+     * Removes all files of a log, atomically and durably.
+     *
+     * @param setsAside whether they are kept as a donor (H10), unless an earlier copy is kept already
+     */
+    void removeFiles(LogId id, boolean setsAside) throws IOException;
 
     /** Durably writes the checkpoints of all logs. */
     void checkpoint() throws LogException;

@@ -7,6 +7,7 @@ import io.varve.storage.LogId;
 import io.varve.storage.LogSettings;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.StoreFile;
+import io.varve.storage.file.TolerantFile;
 import io.varve.storage.journal.JournaledBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -23,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * Opens and recovers the files of one log. It distinguishes three zones (P33, P34):
  *
  * <ul>
- *   <li>Data below the recovery point was flushed. Invalid structure there is damage, which is reported and not truncated. The contents are
+ *   <li>Data below the recovery point was flushed. Invalid structure there is a hole (H1), unless it hides the end of the log. The contents are
  *       verified when they are read.
  *   <li>Data from the recovery point on may be torn. It is fully verified and truncated at the first invalid batch, unless that batch is
  *       below the high watermark, in which case it is damage.
@@ -38,16 +39,21 @@ import org.slf4j.LoggerFactory;
 final class LogRecovery {
     private static final Logger LOG = LoggerFactory.getLogger(LogRecovery.class);
 
-    /** The result of recovery. If it has damage, its segments must not be used. */
+    /**
+     * The result of recovery. If it has damage, its segments must not be used.
+     *
+     * @param suspects the offsets that may be in holes
+     */
     record Recovered(
             Segments segments,
             EpochChain chain,
             long logStartOffset,
             long endOffset,
             long highWatermark,
+            List<Long> suspects,
             @Nullable Damage damage) {
         Recovered damagedBy(Damage found) {
-            return new Recovered(Segments.NONE, chain, logStartOffset, endOffset, highWatermark, found);
+            return new Recovered(Segments.NONE, chain, logStartOffset, endOffset, highWatermark, List.of(), found);
         }
     }
 
@@ -55,13 +61,23 @@ final class LogRecovery {
         private static final long serialVersionUID = 1L;
 
         private final transient Damage damage;
+        private final boolean keepsPrefix;
 
+        /** Reports that the log may have lost its end, but can continue with what is below its recovery point (H9). */
         DamagedLogException(long offset, String detail) {
+            this(offset, detail, true);
+        }
+
+        DamagedLogException(long offset, String detail, boolean keepsPrefix) {
             super(detail);
+            this.keepsPrefix = keepsPrefix;
             damage = new Damage(offset, detail);
         }
     }
 
+    private final LogState state;
+    private final List<Long> suspects = new ArrayList<>();
+    private final boolean mayLoseEnd;
     private final LogId id;
     private final LogHome home;
     private final FileStore files;
@@ -75,8 +91,11 @@ final class LogRecovery {
     /**
      * @param checkpoint null if the checkpoint file was lost, in which case only the last segment may be torn
      * @param chain null if the epoch file was lost. It is then rebuilt from the batches, as is an empty chain of a log that has batches.
+     * @param mayLoseEnd whether the controller knows that this replica may have lost records (H9)
      */
-    LogRecovery(LogState state, @Nullable Checkpoint checkpoint, @Nullable EpochChain chain) {
+    LogRecovery(LogState state, @Nullable Checkpoint checkpoint, @Nullable EpochChain chain, boolean mayLoseEnd) {
+        this.state = state;
+        this.mayLoseEnd = mayLoseEnd;
         id = state.id;
         home = state.home;
         this.files = home.files();
@@ -91,6 +110,9 @@ final class LogRecovery {
         if (checkpoint != null && checkpoint.isReset()) {
             return finishReset(checkpoint.logStartOffset());
         }
+        if (mayLoseEnd && files.exists(directory)) {
+            files.delete(directory.resolve(DamageMark.NAME));
+        }
         Optional<Damage> mark = DamageMark.read(files, directory);
         if (mark.isPresent()) {
             LOG.error(
@@ -103,11 +125,11 @@ final class LogRecovery {
         if (files.exists(directory)) {
             SegmentSwap.finishInterrupted(files, directory);
         }
-        List<Long> bases = files.exists(directory) ? segmentBases() : List.of();
+        List<Long> bases = files.exists(directory) ? segmentBases() : new ArrayList<>();
         long logStart = checkpoint != null ? checkpoint.logStartOffset() : bases.isEmpty() ? 0 : bases.get(0);
         try {
             List<Segment> segments = new ArrayList<>();
-            long end = open(bases, logStart, segments);
+            long end = openOrSeal(bases, logStart, segments);
             // A crash may have left the creation of the last segment, or the deletion of a later one, unflushed. A
             // deleted segment that reappeared would overlap the batches that are written from now on.
             if (!bases.isEmpty() && !home.closedCleanly()) {
@@ -116,7 +138,13 @@ final class LogRecovery {
             long highWatermark = checkpoint == null ? logStart : Math.max(logStart, checkpoint.highWatermark());
             EpochChain known = chain == null ? EpochChain.EMPTY : chain;
             return new Recovered(
-                    new Segments(segments), known.truncatedTo(end), logStart, end, Math.min(highWatermark, end), null);
+                    new Segments(segments),
+                    known.truncatedTo(end),
+                    logStart,
+                    end,
+                    Math.min(highWatermark, end),
+                    suspects,
+                    null);
         } catch (DamagedLogException e) {
             LOG.error(
                     "log {}: damaged at offset {}: {}; nothing was truncated",
@@ -135,7 +163,8 @@ final class LogRecovery {
             LOG.warn("log {}: could not copy its newest batches from the journal: {}", id, e.toString());
         }
         long end = Math.max(logStart, damage.offset());
-        return new Recovered(Segments.NONE, chain == null ? EpochChain.EMPTY : chain, logStart, end, logStart, damage);
+        return new Recovered(
+                Segments.NONE, chain == null ? EpochChain.EMPTY : chain, logStart, end, logStart, List.of(), damage);
     }
 
     /** Writes the damage marker. Without it, a second fault such as a lost checkpoint file could hide the damage from the next start. */
@@ -149,11 +178,11 @@ final class LogRecovery {
 
     private Recovered finishReset(long offset) throws IOException {
         LOG.info("log {}: its reset to offset {} was interrupted; deleting its remaining files", id, offset);
-        home.deleteFiles(id);
+        home.removeFiles(id, false);
         if (chain != null && !chain.entries().isEmpty()) {
             home.truncateEpochs(id, 0);
         }
-        return new Recovered(Segments.NONE, EpochChain.EMPTY, offset, offset, offset, null);
+        return new Recovered(Segments.NONE, EpochChain.EMPTY, offset, offset, offset, List.of(), null);
     }
 
     private List<Long> segmentBases() throws IOException {
@@ -174,6 +203,34 @@ final class LogRecovery {
         return bases;
     }
 
+    /**
+     * If damage hides the log's end, begins a new segment at the recovery point, so that the damage is a hole in a sealed one. After a clean
+     * stop, that is the true end. Otherwise flushed batches may have followed, so it needs {@link #mayLoseEnd}.
+     */
+    private long openOrSeal(List<Long> bases, long logStart, List<Segment> segments)
+            throws IOException, DamagedLogException {
+        try {
+            return open(bases, logStart, segments);
+        } catch (DamagedLogException e) {
+            if (!e.keepsPrefix || !(mayLoseEnd || home.closedCleanly()) || !files.exists(directory)) {
+                throw e;
+            }
+            long end = checkpoint == null ? logStart : Math.max(checkpoint.recoveryPoint(), checkpoint.highWatermark());
+            LOG.warn("log {}: {}; it continues with the offsets below its recovery point", id, e.getMessage());
+            if (bases.isEmpty() || end > bases.get(bases.size() - 1)) {
+                bases.add(end);
+            } else {
+                new Segment(files, directory, bases.get(bases.size() - 1)).keepAsUnreadable();
+            }
+            Segment last = new Segment(files, directory, bases.get(bases.size() - 1));
+            last.index().delete();
+            files.open(last.path(), FileStore.Mode.REPLACE).close();
+            FlushFailedException.forceDirectory(files, directory);
+            segments.clear();
+            return open(bases, logStart, segments);
+        }
+    }
+
     private long open(List<Long> bases, long logStart, List<Segment> segments) throws IOException, DamagedLogException {
         long durableEnd = checkpoint == null ? logStart : checkpoint.recoveryPoint();
         if (bases.isEmpty()) {
@@ -190,18 +247,13 @@ final class LogRecovery {
             }
             return logStart;
         }
-        if (bases.get(0) > logStart) {
-            throw new DamagedLogException(logStart, "the first segment begins at offset " + bases.get(0));
-        }
         long lastBase = bases.get(bases.size() - 1);
-        boolean chainLost = chain != null && chain.entries().isEmpty() && durableEnd > bases.get(0);
+        boolean chainLost = chain != null && chain.entries().isEmpty() && durableEnd > Math.min(logStart, bases.get(0));
         if (chain == null || chainLost) {
-            chain = chainOfBatches(bases, Math.max(lastBase, durableEnd));
+            chain = chainOfBatches(bases, logStart, Math.max(lastBase, durableEnd));
             chainRebuilt = true;
         }
-        for (int i = 0; i + 1 < bases.size(); i++) {
-            segments.add(openSealed(bases.get(i), bases.get(i + 1)));
-        }
+        segments.addAll(new SealedSegments(state, suspects).open(bases, logStart));
         Segment last = openLast(lastBase, durableEnd, chain);
         segments.add(last);
         if (last.endOffset() < logStart) {
@@ -216,42 +268,14 @@ final class LogRecovery {
         return last.endOffset();
     }
 
-    private Segment openSealed(long base, long endOffset) throws IOException, DamagedLogException {
-        Segment segment = new Segment(files, directory, base);
-        try (StoreFile file = files.open(segment.path(), FileStore.Mode.READ)) {
-            long size = file.size();
-            long[] newest = new long[1];
-            if (segment.index().openSealed(endOffset, size, newest)) {
-                segment.publish(endOffset, size, newest[0]);
-                return segment;
-            }
-            LOG.info("log {}: rebuilding the index of segment {}", id, base);
-            IndexBuilder builder = new IndexBuilder(segment, settings.indexIntervalBytes());
-            HeaderWalk walk = builder.walkAll(file, size);
-            if (walk.problem() != null || walk.offset() != endOffset) {
-                String why = walk.problem() != null ? walk.problem() : "the segment ends here";
-                throw new DamagedLogException(
-                        walk.offset(),
-                        segment.path() + " at byte " + walk.position() + " of " + size + ": " + why
-                                + "; the next segment begins at offset " + endOffset);
-            }
-            try {
-                segment.index().seal(endOffset, (int) size, builder.newestTimestamp());
-            } catch (IOException e) { // the index is only a hint, and a full disk must not prevent reads (P36)
-                LOG.warn("{}: could not complete its index; the next start tries again: {}", segment, e.toString());
-            }
-            segment.publish(endOffset, size, builder.newestTimestamp());
-            return segment;
-        }
-    }
-
     private Segment openLast(long base, long durableEnd, EpochChain known) throws IOException, DamagedLogException {
         Segment segment = new Segment(files, directory, base);
         long recoveryPoint = Math.max(base, durableEnd);
-        try (StoreFile file = files.open(segment.path(), FileStore.Mode.WRITE)) {
+        try (TolerantFile stored = TolerantFile.open(files, segment.path());
+                StoreFile file = openForWriting(segment, stored)) {
             long size = file.size();
             IndexBuilder builder = new IndexBuilder(segment, settings.indexIntervalBytes());
-            HeaderWalk walk = builder.walkTo(file, size, recoveryPoint);
+            HeaderWalk walk = builder.walkTo(stored, size, recoveryPoint);
             if (walk.problem() != null || walk.offset() != recoveryPoint) {
                 String why = walk.problem() != null
                         ? walk.problem()
@@ -263,12 +287,18 @@ final class LogRecovery {
                         segment.path() + " at byte " + walk.position() + " of " + size + ": " + why
                                 + "; the log was durable up to offset " + recoveryPoint);
             }
-            checkLastDurable(segment, file, walk, known);
+            DamagedLogException lastDurable = checkLastDurable(segment, stored, walk, known);
             try (BatchScan scan =
-                    new BatchScan(file, walk.position(), size, recoveryPoint, settings.maxBatchBytes(), known)) {
+                    new BatchScan(stored, walk.position(), size, recoveryPoint, settings.maxBatchBytes(), known)) {
                 while (scan.next()) {
                     builder.addBatch(scan.offset(), scan.position(), scan.batch(), scan.at());
                     scan.step();
+                }
+                if (lastDurable != null && scan.offset() == recoveryPoint) { // No later batch confirms its length.
+                    throw lastDurable;
+                }
+                if (scan.problem() != null && stored.failure() != null) { // An I/O error is not a torn write.
+                    throw new DamagedLogException(scan.offset(), segment.path() + ": " + stored.failure());
                 }
                 JournalReplay journal = new JournalReplay(
                         files, home.journal().recoveredBatches(id), settings.maxBatchBytes(), known, chainRebuilt);
@@ -297,6 +327,14 @@ final class LogRecovery {
         }
     }
 
+    private StoreFile openForWriting(Segment segment, TolerantFile stored) throws IOException, DamagedLogException {
+        if (!stored.isOpen()) {
+            throw new DamagedLogException(
+                    segment.baseOffset(), segment.path() + " cannot be opened: " + stored.failure());
+        }
+        return files.open(segment.path(), FileStore.Mode.WRITE);
+    }
+
     private void requireNoLoss(JournalReplay journal) throws DamagedLogException {
         String damage = journal.damage();
         if (damage == null && home.journal().isDamaged()) {
@@ -308,10 +346,10 @@ final class LogRecovery {
     }
 
     /** Fully verifies the last batch below the recovery point, because a corrupt length in it would make all later batches look torn. */
-    private void checkLastDurable(Segment segment, StoreFile file, HeaderWalk walk, EpochChain known)
-            throws IOException, DamagedLogException {
+    private @Nullable DamagedLogException checkLastDurable(
+            Segment segment, StoreFile file, HeaderWalk walk, EpochChain known) throws IOException {
         if (walk.previousPosition() < 0) {
-            return;
+            return null;
         }
         try (BatchScan scan = new BatchScan(
                 file,
@@ -320,10 +358,12 @@ final class LogRecovery {
                 walk.previousOffset(),
                 settings.maxBatchBytes(),
                 known)) {
-            if (!scan.next()) {
-                throw new DamagedLogException(
-                        scan.offset(), segment.path() + " at byte " + scan.position() + ": " + scan.problem());
+            if (scan.next()) {
+                return null;
             }
+            suspects.add(scan.offset());
+            return new DamagedLogException(
+                    scan.offset(), segment.path() + " at byte " + scan.position() + ": " + scan.problem());
         }
     }
 
@@ -367,31 +407,40 @@ final class LogRecovery {
         file.truncate(scan.position());
     }
 
-    /** Rebuilds the epoch chain from the batch headers. A decreasing epoch is damage below the recovery point, and ends the chain above it. */
-    private EpochChain chainOfBatches(List<Long> bases, long recoveryPoint) throws IOException, DamagedLogException {
+    /**
+     * Rebuilds the epoch chain from the batch headers. A decreasing epoch ends the chain above the recovery point. Below it, the chain is
+     * unrecoverable (H10), as it is if an epoch may begin in a hole.
+     */
+    private EpochChain chainOfBatches(List<Long> bases, long logStart, long recoveryPoint)
+            throws IOException, DamagedLogException {
         LOG.warn("log {}: rebuilding its leader epochs from its batches", id);
         EpochChain built = EpochChain.EMPTY;
+        long next = logStart;
         for (long base : bases) {
-            Segment segment = new Segment(files, directory, base);
-            try (StoreFile file = files.open(segment.path(), FileStore.Mode.READ)) {
-                HeaderWalk walk = new HeaderWalk(file, 0, file.size(), base);
-                while (walk.next()) {
+            try (StoreFile file = TolerantFile.open(files, new Segment(files, directory, base).path())) {
+                for (HeaderWalk walk = new HeaderWalk(file, 0, file.size(), base); walk.next(); walk.step()) {
                     int epoch = walk.leaderEpoch();
                     if (epoch < built.lastEpoch() && walk.offset() >= recoveryPoint) {
                         return built;
                     }
-                    if (epoch < built.lastEpoch()) {
-                        throw new DamagedLogException(
-                                walk.offset(),
-                                segment.path() + ": leader epoch " + epoch + " follows epoch " + built.lastEpoch());
+                    if (epoch < built.lastEpoch() || (epoch > built.lastEpoch() && walk.offset() > next)) {
+                        throw epochsLost(Math.min(next, walk.offset()));
                     }
                     if (epoch > built.lastEpoch()) {
                         built = built.with(new EpochEntry(epoch, walk.offset()));
                     }
-                    walk.step();
+                    next = Math.max(logStart, walk.nextOffset());
                 }
             }
         }
+        if (next < recoveryPoint) {
+            throw epochsLost(next);
+        }
         return built;
+    }
+
+    private DamagedLogException epochsLost(long offset) {
+        return new DamagedLogException(
+                offset, "its leader epochs are lost, and the batches from offset " + offset + " on are damaged", false);
     }
 }

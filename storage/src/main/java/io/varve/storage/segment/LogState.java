@@ -8,6 +8,7 @@ import io.varve.storage.LogSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** The state that a log's loop side, I/O task and readers share. Any thread may read it; each part documents which thread may change it. */
@@ -17,6 +18,11 @@ final class LogState {
     final LogHome home;
     final LogOffsets offsets;
     final LogHealth health;
+    final LogHoles holes = new LogHoles(this);
+
+    /** Has an offset checked for damage. It is set once, before the log is used. */
+    LongConsumer suspect = offset -> {};
+
     /** The progress of compaction. */
     final CompactionFile compaction;
     /** Whether a compaction pass is running. */
@@ -62,6 +68,19 @@ final class LogState {
      */
     void publish(Segments next) {
         segments = next;
+    }
+
+    /** Updates the epoch file, which has the chain {@code known}, to match the recovered chain. */
+    void storeChain(EpochChain known) throws IOException {
+        EpochChain truncated = known.truncatedTo(offsets.writtenEnd());
+        if (truncated != known) {
+            home.truncateEpochs(id, offsets.writtenEnd());
+        }
+        if (truncated.entries().isEmpty()) { // the chain was lost, and has been rebuilt from the batches
+            for (EpochEntry entry : chain.entries()) {
+                home.appendEpoch(id, entry);
+            }
+        }
     }
 
     /** Adds a leader epoch. Only the partition loop calls it. */

@@ -401,6 +401,10 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
         closeActive();
     }
 
+    boolean hasOpenFile() {
+        return active.openWriter() != null;
+    }
+
     /** Closes the active segment's file. The next write reopens it. */
     void closeActive() {
         active.close();

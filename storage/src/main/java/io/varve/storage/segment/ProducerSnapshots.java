@@ -56,7 +56,7 @@ final class ProducerSnapshots {
             if (end > highest) {
                 continue;
             }
-            Optional<ByteBuffer> content = SmallFile.read(files, path(end), MAGIC);
+            Optional<ByteBuffer> content = SmallFile.readTolerantly(files, path(end), MAGIC);
             if (content.isPresent()) {
                 return Optional.of(
                         new ProducerSnapshot(end, content.get().slice().asReadOnlyBuffer()));
@@ -226,7 +226,6 @@ final class ProducerSnapshots {
      */
     synchronized void deleteDamaged() throws IOException {
         Optional<Damage> atStart = damageAtStart();
-        atStart.ifPresent(damage -> LOG.warn("log {}: {}", state.id, damage.detail()));
         long keptUpTo = atStart.map(Damage::offset).orElse(-1L);
         for (long end : ends()) {
             if (end > keptUpTo && !isIntact(files, path(end))) {
@@ -240,8 +239,15 @@ final class ProducerSnapshots {
         }
     }
 
+    synchronized void deleteDamagedAtStart() throws IOException {
+        if (state.health.isReadable() && damageAtStart().isPresent()) {
+            List<Long> ends = ends();
+            delete(ends.get(newest(ends, state.offsets.start())));
+        }
+    }
+
     static boolean isIntact(FileStore files, Path path) throws IOException {
-        return SmallFile.read(files, path, MAGIC).isPresent();
+        return SmallFile.readTolerantly(files, path, MAGIC).isPresent();
     }
 
     /** Runs an action while no snapshot is read or written. */

@@ -80,6 +80,9 @@ final class Retention {
                 writer.roll();
             }
         }
+        if (active != null && writer.hasOpenFile() && !state.home.files().exists(active.path())) {
+            state.suspect.accept(active.baseOffset()); // H1: the appends go to a deleted file.
+        }
         writer.closeIfIdle();
         for (Segment segment : state.segments().all()) {
             segment.closeIfIdle();

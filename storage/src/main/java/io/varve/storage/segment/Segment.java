@@ -5,6 +5,7 @@ import io.varve.storage.LogException;
 import io.varve.storage.LogException.Kind;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.StoreFile;
+import io.varve.storage.file.TolerantFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -131,7 +132,7 @@ final class Segment {
         }
         StoreFile open = file;
         if (open == null || !open.isOpen()) {
-            open = deferred.appendedTo(files.open(path(), FileStore.Mode.READ));
+            open = deferred.appendedTo(TolerantFile.open(files, path()));
             file = open;
         }
         readers++;
@@ -162,6 +163,20 @@ final class Segment {
     synchronized void rename(Path to) throws IOException {
         files.rename(path(), to);
         explicitPath = to;
+    }
+
+    /** Moves the file to a name that no reader uses, unless an earlier one has that name. */
+    synchronized void keepAsUnreadable() throws IOException {
+        Path aside = directory.resolve(SegmentNames.of(baseOffset, SegmentNames.UNREADABLE));
+        if (!files.exists(aside)) {
+            files.rename(path(), aside);
+        }
+    }
+
+    /** Closes the readers' file handle as soon as no reader has it. */
+    synchronized void closeIfUnused() throws IOException {
+        usedRecently = false;
+        closeIfIdle();
     }
 
     /** Closes the readers' file handle if it has not been used since the previous call. */

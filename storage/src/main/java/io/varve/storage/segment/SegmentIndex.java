@@ -192,6 +192,52 @@ final class SegmentIndex {
         return complete;
     }
 
+    /** Uses whatever the files have, for a segment whose index cannot be rebuilt before its holes are repaired (H1). */
+    void openDamaged() throws IOException {
+        int count = offsets().countInFile();
+        timesVerified = count == 0 || isFormat2(times().first());
+        synchronized (this) {
+            inFile = count;
+        }
+    }
+
+    /** Returns the intact entries. One whose timestamp is lost has the highest possible one. */
+    List<IndexEntry> entries() throws IOException {
+        int count;
+        List<IndexEntry> buffered;
+        synchronized (this) {
+            count = inFile;
+            buffered = List.copyOf(pending);
+        }
+        IndexFile offsets = offsets();
+        IndexFile times = times();
+        ByteBuffer offsetBytes = offsets.readAll();
+        ByteBuffer timeBytes = times.readAll();
+        List<IndexEntry> entries = new ArrayList<>();
+        for (int at = 0; at < count * IndexFile.ENTRY_BYTES; at += IndexFile.ENTRY_BYTES) {
+            if (offsets.isEntry(offsetBytes, at)) {
+                long newest = times.isEntry(timeBytes, at) ? timeBytes.getLong(at) : Long.MAX_VALUE;
+                entries.add(
+                        new IndexEntry(offsetBytes.getLong(at), offsetBytes.getInt(at + IndexFile.VALUE_AT), newest));
+            }
+        }
+        entries.addAll(buffered);
+        return entries;
+    }
+
+    /** Replaces all entries. If the disk is full, lookups start at the beginning of the segment. */
+    void replace(List<IndexEntry> entries) {
+        try {
+            reset();
+            for (IndexEntry entry : entries) {
+                add(entry);
+            }
+            writePending();
+        } catch (IOException e) {
+            invalidate();
+        }
+    }
+
     /** Detects the format from the first entry of the time index. */
     private boolean isFormat2(ByteBuffer timeBytes) {
         return times().isEntry(timeBytes, 0) && timeBytes.getInt(IndexFile.VALUE_AT) == 0;

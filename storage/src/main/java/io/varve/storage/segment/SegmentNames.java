@@ -23,6 +23,12 @@ final class SegmentNames {
     /** The newest batches of a damaged log, copied from the journal. */
     static final String SALVAGED = ".salvaged";
 
+    /** A copy of a segment with a patch, while it is being written (H3). */
+    static final String PATCHING = ".patching.tmp";
+
+    /** A segment file with I/O errors, which is kept until the log has no holes. */
+    static final String UNREADABLE = ".unreadable";
+
     private static final int DIGITS = 20;
     private static final String ZEROS = "0".repeat(DIGITS);
 

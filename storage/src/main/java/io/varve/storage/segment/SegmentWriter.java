@@ -5,6 +5,7 @@ import io.varve.storage.Chunk;
 import io.varve.storage.LogException;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.StoreFile;
+import io.varve.storage.file.TolerantFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -38,9 +39,32 @@ final class SegmentWriter {
 
     /** Opens an existing segment for appending. */
     static SegmentWriter resume(LogState state, Segment segment) throws IOException {
-        StoreFile file = state.home.files().open(segment.path(), FileStore.Mode.WRITE);
         return new SegmentWriter(
-                segment, file, IndexBuilder.resume(segment, state.settings().indexIntervalBytes()));
+                segment,
+                openOrReplace(state, segment),
+                IndexBuilder.resume(segment, state.settings().indexIntervalBytes()));
+    }
+
+    /** H1: a file that is missing or cannot be opened becomes a hole in this log, instead of taking the directory offline. */
+    private static StoreFile openOrReplace(LogState state, Segment segment) throws IOException {
+        FileStore files = state.home.files();
+        try {
+            return files.open(segment.path(), FileStore.Mode.WRITE);
+        } catch (IOException e) {
+            TolerantFile.requireFaultOfFile(e);
+            try (TolerantFile probe = TolerantFile.open(files, segment.path())) {
+                if (probe.isOpen()) {
+                    throw e; // The fault is not that of this file.
+                }
+            }
+        }
+        if (files.exists(segment.path())) {
+            segment.keepAsUnreadable();
+        }
+        files.open(segment.path(), FileStore.Mode.CREATE).close();
+        files.forceDirectory(state.directory);
+        state.suspect.accept(segment.baseOffset());
+        return files.open(segment.path(), FileStore.Mode.WRITE);
     }
 
     /** Writes the log's deferred batches, through {@code active} if the log has an open writer. */

@@ -11,10 +11,12 @@ import io.varve.storage.CompactionRequest;
 import io.varve.storage.Damage;
 import io.varve.storage.Durability;
 import io.varve.storage.EpochEntry;
+import io.varve.storage.Hole;
 import io.varve.storage.IoPool.Step;
 import io.varve.storage.LogException;
 import io.varve.storage.LogId;
 import io.varve.storage.LogListener;
+import io.varve.storage.LogRepair;
 import io.varve.storage.LogSettings;
 import io.varve.storage.PartitionLog;
 import io.varve.storage.ProducerSnapshot;
@@ -46,6 +48,7 @@ public final class SegmentedLog implements PartitionLog {
         producers = new ProducerSnapshots(state);
         changes = new LogChanges(state, writer, reads, producers);
         retention = new Retention(state, writer, reads);
+        state.suspect = reads.verifier()::suspect;
     }
 
     /**
@@ -57,8 +60,18 @@ public final class SegmentedLog implements PartitionLog {
     public static SegmentedLog open(
             LogId id, LogHome home, LogSettings settings, @Nullable Checkpoint checkpoint, @Nullable EpochChain chain)
             throws IOException {
-        LogState state = new LogState(id, home, settings);
-        LogRecovery.Recovered recovered = new LogRecovery(state, checkpoint, chain).recover();
+        return open(new LogState(id, home, settings), checkpoint, chain, false);
+    }
+
+    /** Opens the files of this damaged and abandoned log again, and keeps what lies below its recovery point (H9). */
+    public SegmentedLog resumed(@Nullable Checkpoint checkpoint) throws IOException {
+        return open(new LogState(state.id, state.home, state.settings()), checkpoint, state.chain(), true);
+    }
+
+    private static SegmentedLog open(
+            LogState state, @Nullable Checkpoint checkpoint, @Nullable EpochChain chain, boolean mayLoseEnd)
+            throws IOException {
+        LogRecovery.Recovered recovered = new LogRecovery(state, checkpoint, chain, mayLoseEnd).recover();
         state.recovered(recovered, null);
         state.compaction.load();
         SegmentedLog log = new SegmentedLog(state);
@@ -67,23 +80,11 @@ public final class SegmentedLog implements PartitionLog {
             return log;
         }
         if (chain != null) {
-            log.storeChain(chain);
+            state.storeChain(chain);
         }
         log.producers.deleteAbove(recovered.endOffset());
+        log.reads.verifier().examineRecovered(recovered.suspects());
         return log;
-    }
-
-    /** Updates the epoch file to match the recovered chain. */
-    private void storeChain(EpochChain known) throws IOException {
-        EpochChain truncated = known.truncatedTo(state.offsets.writtenEnd());
-        if (truncated != known) {
-            state.home.truncateEpochs(state.id, state.offsets.writtenEnd());
-        }
-        if (truncated.entries().isEmpty()) { // the chain was lost, and has been rebuilt from the batches
-            for (EpochEntry entry : state.chain().entries()) {
-                state.home.appendEpoch(state.id, entry);
-            }
-        }
     }
 
     @Override
@@ -231,6 +232,16 @@ public final class SegmentedLog implements PartitionLog {
     }
 
     @Override
+    public List<Hole> holes() {
+        return state.holes.list();
+    }
+
+    @Override
+    public LogRepair repair() {
+        return new SegmentRepair(state, writer, reads, producers);
+    }
+
+    @Override
     public Optional<LogException> failure() {
         return Optional.ofNullable(state.health.failure());
     }
@@ -267,11 +278,6 @@ public final class SegmentedLog implements PartitionLog {
     }
 
     @Override
-    public void replayBatches(long fromOffset, BatchVisitor visitor) throws LogException {
-        reads.replay(fromOffset, Long.MAX_VALUE, visitor);
-    }
-
-    @Override
     public Scrubbed scrub(long fromOffset, int maxBytes) throws LogException {
         return new LogScrub(state, reads, producers).scrub(fromOffset, maxBytes);
     }
@@ -297,15 +303,7 @@ public final class SegmentedLog implements PartitionLog {
 
     @Override
     public void checkProducersAtStart() throws LogException {
-        Optional<Damage> damage;
-        try {
-            damage = producers.damageAtStart();
-        } catch (IOException e) {
-            throw LogException.of("log " + state.id + ": reading producer snapshots", e);
-        }
-        if (damage.isPresent()) {
-            throw state.health.exception(damage.get());
-        }
+        new LogScrub(state, reads, producers).checkStartSnapshot();
     }
 
     @Override
@@ -356,8 +354,8 @@ public final class SegmentedLog implements PartitionLog {
     }
 
     @Override
-    public CompletableFuture<Long> resetTo(long offset, @Nullable ByteBuffer producerSnapshot) {
-        return writer.submit(Step.CHANGE, () -> changes.resetTo(offset, producerSnapshot));
+    public CompletableFuture<Long> resetTo(long offset, @Nullable ByteBuffer producerSnapshot, boolean keepsOld) {
+        return writer.submit(Step.CHANGE, () -> changes.resetTo(offset, producerSnapshot, keepsOld));
     }
 
     @Override

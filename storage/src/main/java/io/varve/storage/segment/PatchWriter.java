@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.storage.segment;
+
+import io.varve.record.Sizes;
+import io.varve.storage.LogException;
+import io.varve.storage.LogException.Kind;
+import io.varve.storage.file.FileStore;
+import io.varve.storage.file.StoreFile;
+import io.varve.storage.file.TolerantFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * Writes one patch into a sealed segment (H3). A patch that fits overwrites only the gap's bytes, so a crash leaves at worst the same hole.
+ * Otherwise the segment is copied, and the copy replaces it by a rename.
+ *
+ * <p>{@link #prepare} runs on any thread, and {@link #commit} afterwards on the log's I/O task.
+ */
+final class PatchWriter {
+    private static final int COPY_BYTES = 256 << 10;
+
+    private final LogState state;
+    private final FileStore files;
+    private final Patch patch;
+    private final Gap gap;
+    private final Segment old;
+    private final boolean copies;
+    private final long position; // of the patch in the new file
+    private final long replacedEnd; // of the old bytes that the patch replaces
+    private final long shiftBytes; // by which the bytes after those move
+    private final Path temporary;
+
+    PatchWriter(LogState state, Patch patch) {
+        this.state = state;
+        this.patch = patch;
+        files = state.home.files();
+        gap = patch.gap();
+        old = gap.segment();
+        copies = gap.needsNewFile() || !patch.fits();
+        position = patch.beginsSegment() ? 0 : gap.position();
+        replacedEnd = patch.fits() ? position + patch.sizeBytes() : gap.endPosition();
+        shiftBytes = position + patch.sizeBytes() - replacedEnd;
+        temporary = state.directory.resolve(SegmentNames.of(old.baseOffset(), SegmentNames.PATCHING));
+    }
+
+    private long newSizeBytes() {
+        long patchEnd = position + patch.sizeBytes();
+        return patch.endOffset() == old.endOffset() ? patchEnd : Math.max(patchEnd, old.sizeBytes() + shiftBytes);
+    }
+
+    /** Returns whether an index can describe the patched segment. */
+    boolean isPossible() {
+        return newSizeBytes() <= Integer.MAX_VALUE && old.endOffset() - old.baseOffset() <= Integer.MAX_VALUE;
+    }
+
+    /** Writes the copy of the segment, if one is needed. Appends continue meanwhile. */
+    void prepare(ColdReads reads) throws IOException {
+        if (!copies) {
+            return;
+        }
+        reads.withSegmentTransient(old, (segment, source) -> {
+            long bytes = source.size() + patch.sizeBytes();
+            long freeBytes = files.freeBytes(state.directory);
+            if (freeBytes < 2 * bytes) { // H16: the copy must not take the room that other logs need.
+                throw new LogException(
+                        Kind.DISK_FULL,
+                        "log " + state.id + ": a repair of " + old.path() + " needs " + Sizes.of(2 * bytes)
+                                + " of free space, but the disk has " + Sizes.of(freeBytes));
+            }
+            try (StoreFile target = files.open(temporary, FileStore.Mode.REPLACE)) {
+                copy(source, 0, position, target, 0);
+                patch.writeTo(target, position);
+                copy(source, replacedEnd, newSizeBytes() - shiftBytes, target, shiftBytes);
+                target.force();
+            }
+            return true;
+        });
+    }
+
+    /** Leaves zeros for the blocks that cannot be read, which belong to other holes. */
+    private static void copy(StoreFile source, long from, long until, StoreFile target, long shift) throws IOException {
+        long end = Math.min(until, source.size());
+        ByteBuffer block = ByteBuffer.allocate(COPY_BYTES);
+        for (long at = from; at < end; ) {
+            int read = source.read(block.clear().limit((int) Math.min(COPY_BYTES, end - at)), at);
+            target.writeFully(block.flip(), at + shift);
+            at += read > 0 ? read : TolerantFile.BLOCK_BYTES - at % TolerantFile.BLOCK_BYTES;
+        }
+    }
+
+    void commit(LogWriter writer, ColdReads reads) throws IOException {
+        Segment patched = copies ? swap(writer) : overwrite(writer);
+        reads.verifier().rescan(rest(patched, patch.baseOffset(), position));
+        Gap again = state.holes.at(patch.endOffset() - 1);
+        if (again != null) {
+            state.holes.replace(again.baseOffset(), again.endOffset(), List.of(again.inNewFile()));
+            throw new IOException("the patch cannot be read back: " + again.detail());
+        }
+        if (state.holes.in(patched).isEmpty()) {
+            reads.withSegmentTransient(patched, (segment, file) -> {
+                if (segment.newestTimestamp() == Long.MAX_VALUE
+                        || !segment.index().isIntact(segment.endOffset(), segment.sizeBytes())) {
+                    reads.finder().rebuildIfWalkable(segment, file);
+                }
+                return true;
+            });
+        }
+    }
+
+    /** Returns the gap from this batch on, as it lies in the patched segment. */
+    private Gap rest(Segment patched, long offset, long at) {
+        long endPosition = Math.max(position + patch.sizeBytes(), gap.endPosition() + shiftBytes);
+        return new Gap(patched, offset, at, gap.endOffset(), endPosition, false, gap.detail());
+    }
+
+    private Segment overwrite(LogWriter writer) throws IOException {
+        try (StoreFile file = files.open(old.path(), FileStore.Mode.WRITE)) {
+            patch.writeTo(file, position);
+            if (file.size() > newSizeBytes()) {
+                file.truncate(newSizeBytes());
+            }
+            FlushFailedException.force(file);
+        } catch (FlushFailedException e) {
+            throw writer.offline("patching " + old, e); // P36
+        } catch (IOException e) {
+            TolerantFile.requireFaultOfFile(e);
+            state.holes.replace(gap.baseOffset(), gap.endOffset(), List.of(gap.inNewFile()));
+            throw e;
+        }
+        old.publish(old.endOffset(), newSizeBytes(), Math.max(old.newestTimestamp(), patch.newestTimestamp()));
+        return old;
+    }
+
+    private Segment swap(LogWriter writer) throws IOException {
+        Segment next =
+                new Segment(files, state.directory, patch.beginsSegment() ? patch.baseOffset() : old.baseOffset());
+        next.publish(old.endOffset(), newSizeBytes(), Math.max(old.newestTimestamp(), patch.newestTimestamp()));
+        if (patch.beginsSegment() && state.offsets.start() > state.offsets.durableStart()) {
+            state.offsets.checkpointStart(); // Recovery then deletes the old segment, as one below the start.
+        }
+        List<IndexEntry> entries = movedEntries();
+        List<Gap> others = new ArrayList<>();
+        for (Gap other : state.holes.in(old)) {
+            if (other.baseOffset() != gap.baseOffset()) {
+                others.add(other.movedTo(next, other.baseOffset() > gap.baseOffset() ? shiftBytes : 0));
+            }
+        }
+        if (patch.endOffset() < gap.endOffset()) {
+            others.add(rest(next, patch.endOffset(), position + patch.sizeBytes()));
+        }
+        try {
+            if (!others.isEmpty()
+                    && files.exists(old.path())
+                    && state.holes.in(old).stream().anyMatch(Gap::needsNewFile)) {
+                old.keepAsUnreadable();
+            }
+            files.rename(temporary, next.path());
+            files.forceDirectory(state.directory);
+        } catch (IOException e) {
+            throw writer.offline("replacing " + old + " with its patched copy", e);
+        }
+        if (shiftBytes == 0 && !patch.beginsSegment()) {
+            next.index().openDamaged();
+        } else {
+            next.index().replace(entries);
+        }
+        state.publish(Objects.requireNonNull(state.segments().replacing(List.of(old), next)));
+        state.holes.replace(old.baseOffset(), old.endOffset(), others);
+        old.replacedBy(next);
+        if (next.baseOffset() != old.baseOffset()) {
+            old.delete();
+        }
+        return next;
+    }
+
+    /** H1: the index of the copy keeps the bounds of the other holes, which no walk could find again. */
+    private List<IndexEntry> movedEntries() throws IOException {
+        List<IndexEntry> moved = new ArrayList<>();
+        for (IndexEntry entry : old.index().entries()) {
+            if (entry.offset() >= gap.endOffset() && entry.offset() < old.endOffset()) {
+                long newest = Math.max(entry.newestBefore(), patch.newestTimestamp());
+                moved.add(new IndexEntry(entry.offset(), (int) (entry.position() + shiftBytes), newest));
+            } else if (entry.offset() <= gap.baseOffset() && entry.position() > 0 && !patch.beginsSegment()) {
+                moved.add(entry);
+            }
+        }
+        return moved;
+    }
+
+    /** Deletes a copy that has not become the segment. */
+    void discard() throws IOException {
+        if (copies) {
+            files.delete(temporary);
+        }
+    }
+}
