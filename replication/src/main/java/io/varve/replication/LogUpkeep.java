@@ -5,6 +5,7 @@ import io.varve.replication.leader.Leader;
 import io.varve.replication.replica.Replica;
 import io.varve.storage.LogException;
 import io.varve.storage.PartitionLog;
+import io.varve.storage.ProducerSnapshot;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -150,6 +151,25 @@ final class LogUpkeep {
         return isActive() && replica.producers().isPresent()
                 ? snapshots.inOrder(() -> MissingSnapshots.addFirst(log, owner, fromOffset, nowMillis))
                 : CompletableFuture.completedFuture(Optional.empty());
+    }
+
+    /** H8: saves the producer state while it is known, so that no later replay has to pass the hole. */
+    void holeFound() {
+        if (isActive()) {
+            snapshots.requireNext();
+            takeSnapshot(new CompletableFuture<>());
+        }
+    }
+
+    /** See {@link ReplicaRepair#restoreProducers}. */
+    CompletableFuture<Boolean> restoreProducers(ProducerSnapshot snapshot) {
+        if (snapshot.endOffset() > replica.highWatermark() || replica.role() == Role.TRUNCATING) {
+            return CompletableFuture.completedFuture(false);
+        }
+        return snapshots.inOrder(() -> {
+            log.writeProducerSnapshot(snapshot.endOffset(), snapshot.state());
+            return snapshot.endOffset() == log.logStartOffset();
+        });
     }
 
     private boolean isActive() {

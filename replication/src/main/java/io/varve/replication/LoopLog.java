@@ -4,6 +4,7 @@ package io.varve.replication;
 import io.varve.replication.port.ReplicaLog;
 import io.varve.storage.Chunk;
 import io.varve.storage.EpochEntry;
+import io.varve.storage.Hole;
 import io.varve.storage.LogException;
 import io.varve.storage.LogTail;
 import io.varve.storage.PartitionLog;
@@ -29,7 +30,7 @@ final class LoopLog implements ReplicaLog {
     private final PartitionLoop loop;
     private final PartitionRuntime runtime;
     private final ProducerSnapshotter snapshots;
-    private final BooleanSupplier hasOtherCopy;
+    private final BooleanSupplier checksProducers;
     private final Runnable afterCompletion;
     private boolean tailHasTransactions;
 
@@ -42,8 +43,8 @@ final class LoopLog implements ReplicaLog {
             PartitionRuntime runtime,
             ProducerSnapshotter snapshots,
             Runnable afterCompletion,
-            BooleanSupplier hasOtherCopy) {
-        this.hasOtherCopy = hasOtherCopy;
+            BooleanSupplier checksProducers) {
+        this.checksProducers = checksProducers;
         this.log = tiers.log();
         this.tiers = tiers;
         this.tail = tail;
@@ -94,6 +95,11 @@ final class LoopLog implements ReplicaLog {
     @Override
     public boolean failed() {
         return log.failure().isPresent();
+    }
+
+    @Override
+    public List<Hole> holes() {
+        return log.holes();
     }
 
     @Override
@@ -157,13 +163,14 @@ final class LoopLog implements ReplicaLog {
     }
 
     @Override
-    public void resetTo(long offset, @Nullable ByteBuffer encodedProducers, Done done) {
+    public void resetTo(long offset, @Nullable ByteBuffer encodedProducers, boolean keepsOld, Done done) {
         tail.clear();
         runtime.probe().cutting(log.id(), 0);
-        complete(snapshots.settled().thenCompose(none -> log.resetTo(offset, encodedProducers)), done, end -> {
-            snapshots.rebuilt(offset, 0);
-            runtime.probe().begunAnew(log.id(), offset);
-        });
+        complete(
+                snapshots.settled().thenCompose(none -> log.resetTo(offset, encodedProducers, keepsOld)), done, end -> {
+                    snapshots.rebuilt(offset, 0);
+                    runtime.probe().begunAnew(log.id(), offset);
+                });
     }
 
     @Override
@@ -213,7 +220,7 @@ final class LoopLog implements ReplicaLog {
             long nowMillis,
             Function<Long, CompletableFuture<Long>> move,
             Done done) {
-        boolean checked = hasOtherCopy.getAsBoolean();
+        boolean checked = checksProducers.getAsBoolean();
         var outcome = new CompletableFuture<Void>();
         ProducerSnapshotter.Preparation preparation = () -> {
             long to = target.prepare();
@@ -254,7 +261,7 @@ final class LoopLog implements ReplicaLog {
     @Override
     public void startingPoint(long offset, StartCompletion completion) {
         long nowMillis = loop.nowMillis();
-        boolean checked = hasOtherCopy.getAsBoolean();
+        boolean checked = checksProducers.getAsBoolean();
         var unused = CompletableFuture.supplyAsync(() -> startAt(offset, nowMillis, checked), runtime.coldReads())
                 .whenComplete((point, failure) -> post(() -> {
                     if (failure == null) {
@@ -298,7 +305,7 @@ final class LoopLog implements ReplicaLog {
             tailHasTransactions = false;
         }
         long nowMillis = loop.nowMillis();
-        boolean checked = hasOtherCopy.getAsBoolean();
+        boolean checked = checksProducers.getAsBoolean();
         var unused = CompletableFuture.supplyAsync(() -> replay(nowMillis, checked), runtime.coldReads())
                 .whenComplete((replay, failure) -> post(() -> {
                     if (failure == null) {

@@ -381,6 +381,10 @@ public final class Partition {
         loop.post(() -> shell.readers().aborted().recordsRemoved(offset));
     }
 
+    public ReplicaRepair repair() {
+        return new ReplicaRepair(shell, loop, runtime);
+    }
+
     public PartitionStatus status() {
         ReplicaShell.Published seen = shell.published();
         return new PartitionStatus(

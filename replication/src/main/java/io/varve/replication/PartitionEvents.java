@@ -29,6 +29,9 @@ public interface PartitionEvents {
      */
     default void onLeading(Partition partition, int leaderEpoch) {}
 
+    /** Called when the replica's log has a new hole, or was opened with holes (H1). */
+    default void onHoles(Partition partition) {}
+
     /** Called when the replica stops being the leader of this epoch. */
     default void onLeadingEnded(Partition partition, int leaderEpoch) {}
 

@@ -67,6 +67,11 @@ final class ProducerSnapshotter {
         bytesAfterNewest = bytes;
     }
 
+    /** Has the next snapshot written even if its state is empty. */
+    void requireNext() {
+        replayBytes = Math.max(replayBytes, REPLAY_BYTES_MIN);
+    }
+
     /** Whether a periodic snapshot would pay off. */
     boolean isWorthwhile() {
         return replayBytes >= REPLAY_BYTES_MIN;

@@ -43,7 +43,7 @@ interface ReadSource {
 
     AbortedIndex aborted();
 
-    /** Returns the error for a reader that has met damaged data (P34). It sends the consumer to another leader if one will be elected. */
+    /** Returns the error for a reader that has met damaged data (P34). */
     RejectReason damagedReason();
 
     void remove(PartitionReader reader);

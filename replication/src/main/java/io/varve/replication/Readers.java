@@ -295,7 +295,7 @@ final class Readers implements ReadSource {
 
     @Override
     public RejectReason damagedReason() {
-        return replica.hasOtherCopy() ? RejectReason.NOT_LEADER_OR_FOLLOWER : RejectReason.CORRUPT_MESSAGE;
+        return replica.damage().readRefusal();
     }
 
     @Override

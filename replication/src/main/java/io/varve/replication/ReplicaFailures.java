@@ -2,7 +2,6 @@
 package io.varve.replication;
 
 import io.varve.replication.port.Resignation;
-import io.varve.storage.Damage;
 import io.varve.storage.PartitionLog;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,10 +36,8 @@ final class ReplicaFailures {
     void stopped(int leaderEpoch, InvariantException cause) {
         if (cause instanceof DamageException) {
             LOG.error(
-                    "partition {} epoch {}: the replica is stopped and serves no reads or writes until it is"
-                            + " rebuilt from the leader: {}; if no other replica has the records, stop the node and"
-                            + " restore the log's whole directory from a backup, or save the readable records with"
-                            + " varve debug dump-records and recreate the topic",
+                    "partition {} epoch {}: the replica is stopped until it can continue with its intact records, or is"
+                            + " rebuilt from the leader: {}; run varve why on the partition if it stays stopped",
                     partition.name(),
                     leaderEpoch,
                     cause.getMessage());
@@ -57,12 +54,10 @@ final class ReplicaFailures {
         }
     }
 
-    /** Logs the damage of a replica that keeps running because it is the only copy. */
-    void damagedOnlyCopy(Damage damage) {
-        LOG.error(
-                "partition {}: damaged at offset {}, and no other in-sync replica is available; the replica"
-                        + " stays online, and reads of the damaged records are refused",
-                partition.name(),
-                damage.offset());
+    /** Has the node repair the log's holes, if it has any. */
+    void reportHoles() {
+        if (!log.holes().isEmpty()) {
+            events.onHoles(partition);
+        }
     }
 }

@@ -74,7 +74,7 @@ final class ReplicaShell extends LoopMember {
         this.producers = new ProducerOwner(partition.name(), runtime.node().producerMemory());
         this.tiers = new Tiers(partition, log);
         LoopLog replicaLog =
-                new LoopLog(producers, tiers, tail, loop, runtime, snapshots, this::touched, this::hasOtherCopy);
+                new LoopLog(producers, tiers, tail, loop, runtime, snapshots, this::touched, this::checksProducers);
         this.replica = new Replica(
                 partition.name(),
                 log.id(),
@@ -99,6 +99,7 @@ final class ReplicaShell extends LoopMember {
         log.damage()
                 .ifPresent(damage -> replica.fail(new DamageException(
                         "the log is damaged at offset " + damage.offset() + ": " + damage.detail())));
+        failures.reportHoles();
         replica.tick(loop.nowNanos());
         touched();
     }
@@ -117,9 +118,8 @@ final class ReplicaShell extends LoopMember {
     void damageFound(Damage damage) {
         loop.assertInLoop();
         replica.damageFound(damage.detail());
-        if (replica.role() != Role.FAILED) {
-            failures.damagedOnlyCopy(damage);
-        }
+        upkeep.holeFound(); // H8
+        failures.reportHoles();
         touched();
     }
 
@@ -270,8 +270,8 @@ final class ReplicaShell extends LoopMember {
                 loop.nowNanos());
     }
 
-    private boolean hasOtherCopy() {
-        return replica.hasOtherCopy();
+    private boolean checksProducers() {
+        return replica.damage().checksProducers();
     }
 
     // ---- loop member

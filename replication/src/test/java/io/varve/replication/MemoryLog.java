@@ -156,7 +156,7 @@ public final class MemoryLog implements ReplicaLog {
     }
 
     @Override
-    public void resetTo(long offset, @Nullable ByteBuffer producers, Done done) {
+    public void resetTo(long offset, @Nullable ByteBuffer producers, boolean keepsOld, Done done) {
         change("resetTo " + offset + (producers == null ? "" : " with producers"));
         executor.accept(() -> {
             removeFrom(0);

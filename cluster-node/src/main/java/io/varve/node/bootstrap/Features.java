@@ -12,6 +12,7 @@ import io.varve.node.feature.mirror.MirrorFeature;
 import io.varve.node.feature.mqtt.MqttFeature;
 import io.varve.node.feature.mqtt.MqttKeys;
 import io.varve.node.feature.queues.QueuesFeature;
+import io.varve.node.feature.repair.RepairFeature;
 import io.varve.node.feature.schemas.SchemasConfig;
 import io.varve.node.feature.schemas.SchemasFeature;
 import io.varve.node.feature.state.StateConfig;
@@ -38,6 +39,7 @@ public final class Features {
             SchemasConfig.SETTINGS);
 
     final NodeContext node;
+    final RepairFeature repair;
     final GroupsFeature groups;
     final TransactionsFeature transactions;
     final QueuesFeature queues;
@@ -49,6 +51,7 @@ public final class Features {
 
     Features(NodeContext node, List<Function<FeatureContext, Feature>> further) {
         this.node = node;
+        this.repair = new RepairFeature(node, () -> node.base.data().directory());
         this.groups = new GroupsFeature(node);
         this.transactions = new TransactionsFeature(node, groups);
         this.queues = new QueuesFeature(node);
@@ -58,6 +61,7 @@ public final class Features {
         this.all = Stream.<Feature>concat(
                         Stream.of(
                                 new BatchLimitFeature(node),
+                                repair,
                                 new StateFeature(node),
                                 groups,
                                 transactions,

@@ -23,6 +23,7 @@ import io.varve.node.peer.GrpcPeerCalls;
 import io.varve.node.peer.PeerChannels;
 import io.varve.node.registration.ProducerIdBlocks;
 import io.varve.proto.internal.v1.PubSubForwardServiceGrpc;
+import io.varve.proto.internal.v1.RepairServiceGrpc;
 import io.varve.replication.Partition;
 import io.varve.transport.BufferPool;
 import java.time.Duration;
@@ -67,6 +68,9 @@ final class NodeContext implements FeatureContext {
         peers.add(
                 PubSubForwardServiceGrpc.getServiceDescriptor(),
                 node -> base.peers().channels().channel(node, PeerChannels.Use.PUB_SUB));
+        peers.add(
+                RepairServiceGrpc.getServiceDescriptor(),
+                node -> base.peers().channels().channel(node, PeerChannels.Use.REPAIR));
         this.router = new LeaderRouter(peers, base::image);
         this.state = new ClusterState(
                 () -> base.data().directory().identity().clusterId().toString(),

@@ -17,6 +17,7 @@ import io.varve.node.partition.ReplicaReports;
 import io.varve.node.partition.Resignations;
 import io.varve.node.partition.TopicSettings;
 import io.varve.node.registration.BrokerSession;
+import io.varve.node.repair.HoleRepair;
 import io.varve.replication.NodeFacts;
 import io.varve.replication.Partition;
 import io.varve.replication.PartitionEvents;
@@ -108,7 +109,7 @@ final class PartitionsStep implements NodeStep {
                 base.threads().loops(),
                 base.threads().coldReads(),
                 BufferPool.DEFAULT,
-                new EventRouter(resignations, coordinators),
+                new EventRouter(resignations, coordinators, features.repair.repair()),
                 new Facts(),
                 push.push(),
                 ReplicaProbe.NONE,
@@ -207,7 +208,13 @@ final class PartitionsStep implements NodeStep {
     }
 
     /** Routes failures and resignations to their handler, and leadership changes to the coordinators. */
-    private record EventRouter(PartitionEvents failures, List<InternalTopic> coordinators) implements PartitionEvents {
+    private record EventRouter(PartitionEvents failures, List<InternalTopic> coordinators, HoleRepair repair)
+            implements PartitionEvents {
+        @Override
+        public void onHoles(Partition partition) {
+            repair.check(partition.id());
+        }
+
         @Override
         public void onResigned(Partition partition, Resignation resignation) {
             failures.onResigned(partition, resignation);

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks this node's damaged replicas (P34). It reports them to the controller, and has each one reset for a new copy once the controller no longer
- * relies on it and another node is the leader. <i>Thread-safe.</i>
+ * Tracks this node's damaged replicas (P34). It reports them to the controller, and has each one resumed or reset once the controller no longer
+ * relies on it. <i>Thread-safe.</i>
  */
 public final class DamagedReplicas {
 
@@ -53,14 +53,17 @@ public final class DamagedReplicas {
         return reports.isEmpty();
     }
 
-    /** Sends a report if one is due, and returns the replicas to reset now. It must be called with every new image, and periodically. */
-    List<ReplicaId> check(MetadataImage image, long nowNanos) {
+    /** The replicas to replace with empty ones, and those to continue with their prefix (H9). */
+    record Due(List<ReplicaId> afresh, List<ReplicaId> resumed) {}
+
+    /** Sends a report if one is due, and returns the replicas to restart now. It must be called with every new image, and periodically. */
+    Due check(MetadataImage image, long nowNanos) {
         BrokerRef me = self.get();
         CommandBody report;
-        List<ReplicaId> now;
+        Due now;
         synchronized (this) {
             report = reports.report(me, image, nowNanos).orElse(null);
-            now = reports.startAfresh(me, image);
+            now = new Due(reports.startAfresh(me, image), reports.resume(me, image));
         }
         if (report != null) {
             var unused = controller.apply(report).whenComplete((done, failure) -> {
@@ -77,6 +80,14 @@ public final class DamagedReplicas {
             reports.started(replica);
         }
         onChange.run();
+    }
+
+    synchronized void foundAtOpen(ReplicaId replica) {
+        reports.foundAtOpen(replica);
+    }
+
+    synchronized void notResumable(ReplicaId replica) {
+        reports.notResumable(replica);
     }
 
     synchronized void notStarted(ReplicaId replica) {

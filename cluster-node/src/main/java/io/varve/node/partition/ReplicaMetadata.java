@@ -67,6 +67,11 @@ public final class ReplicaMetadata {
         }
 
         @Override
+        public boolean allowsRepair() {
+            return featureLevel >= FeatureRange.REPAIR;
+        }
+
+        @Override
         public OptionalLong brokerEpoch(int nodeId) {
             BrokerImage broker = brokers.get(nodeId);
             return broker == null ? OptionalLong.empty() : OptionalLong.of(broker.epoch());

@@ -95,7 +95,9 @@ final class RoleTransitions {
                     .forEach(id -> image.topic(id).ifPresent(this::configure));
         }
         CompletableFuture<Void> ready = perform(image, wanted.changes());
-        damaged.check(image, nowNanos).forEach(replica -> startAfresh(image, replica));
+        DamagedReplicas.Due due = damaged.check(image, nowNanos);
+        due.afresh().forEach(replica -> startAfresh(image, replica));
+        due.resumed().forEach(replica -> resume(image, replica));
         if (wanted.membersChanged()) {
             onMembers(image);
         }
@@ -222,6 +224,7 @@ final class RoleTransitions {
         try {
             TopicSettings settings = settings(topic.get());
             PartitionLog log = directory.create(logId(id), settings.log());
+            log.damage().ifPresent(damage -> damaged.foundAtOpen(id));
             Partition partition = Partition.open(name, settings.replica(), log, runtime);
             table.put(new HostedPartition(topic.get().name(), partition, log));
             return Optional.of(partition);
@@ -317,6 +320,25 @@ final class RoleTransitions {
             }
         });
         unfinished.put(replica, new Hold(replica, state.get()));
+    }
+
+    /** Puts a damaged replica back into service with its prefix (H9). A later update reopens it. */
+    private void resume(MetadataImage image, ReplicaId replica) {
+        closeAndRemove(replica, "its copy is damaged", name -> () -> {
+            try {
+                PartitionLog log = directory.resume(logId(replica));
+                if (log.damage().isPresent()) {
+                    damaged.notResumable(replica);
+                } else {
+                    LOG.warn("partition {}: the damaged replica continues at offset {}", name, log.writtenEndOffset());
+                    damaged.started(replica);
+                }
+            } catch (LogException e) {
+                LOG.error("partition {}: could not resume its damaged log, retrying", name, e);
+                damaged.notStarted(replica);
+            }
+        });
+        image.topics().find(replica).ifPresent(state -> unfinished.put(replica, new Hold(replica, state)));
     }
 
     /** Closes a replica and then removes its files, without blocking the thread that applies metadata. */

@@ -46,6 +46,8 @@ public final class PeerChannels implements AutoCloseable {
         MQTT,
         /** The records that a node publishes and consumes for its clients. */
         PUB_SUB,
+        /** The batches that close holes. */
+        REPAIR,
         PROGRESS
     }
 

@@ -24,8 +24,6 @@ public record Upkeep(
 
     private static final Logger LOG = LoggerFactory.getLogger(Upkeep.class);
     private static final Duration STRAY_AGE = Duration.ofHours(24);
-    private static final Duration DAMAGED_AGE = Duration.ofDays(7);
-    private static final int DAMAGED_LOGS_MAX = 16;
     private static final Duration FULL_DISK_CHECK = Duration.ofSeconds(5);
     private static final Duration STRAY_CHECK = Duration.ofHours(1);
     private static final Duration STORE_TIMERS = Duration.ofSeconds(3);
@@ -98,15 +96,6 @@ public record Upkeep(
         int deleted = directory.deleteStrays(STRAY_AGE);
         if (deleted > 0) {
             LOG.info("deleted {} stray logs that were set aside more than a day ago", deleted);
-        }
-        int damaged = directory.deleteDamaged(DAMAGED_AGE, DAMAGED_LOGS_MAX);
-        if (damaged > 0) {
-            LOG.info(
-                    "deleted {} damaged logs that were set aside, because they were older than {} days or not"
-                            + " among the newest {}",
-                    damaged,
-                    DAMAGED_AGE.toDays(),
-                    DAMAGED_LOGS_MAX);
         }
     }
 

@@ -15,18 +15,20 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiPredicate;
 
 /**
  * Tracks each of a node's damaged replicas through these states (P34):
  *
  * <pre>
  * found      the damage is reported periodically until the image shows it
- * known      the replica is out of the ISR and ELR, and is recreated once another node leads
- * starting   the shell sets the files aside and begins an empty log
+ * known      the replica is out of the ISR and ELR
+ * starting   the shell resumes the log with its prefix (H9), or sets its files aside and begins an empty one
  * fresh      the fresh start is reported until the image clears the damage, and again after a late damage report
  * </pre>
  *
- * <p>While no other node leads, the damaged replica is kept, because it may hold the only recoverable records.
+ * <p>A log that was damaged when it was opened is resumed. Any other is recreated if another node leads, and resumed if none does,
+ * because it may hold the only recoverable records.
  * <i>Confined to one loop of its shell.</i>
  */
 public final class DamageReports {
@@ -52,6 +54,8 @@ public final class DamageReports {
     private final Map<ReplicaId, Case> cases = new TreeMap<>();
     // Recreated replicas. If a late damage report is applied for one of them, its fresh start is reported again.
     private final Set<ReplicaId> renewed = new TreeSet<>();
+    // For logs that were damaged when they were opened, whether they can be resumed.
+    private final Map<ReplicaId, Boolean> resumable = new TreeMap<>();
     private boolean due;
     private long reportedNanos;
 
@@ -63,6 +67,11 @@ public final class DamageReports {
             renewed.remove(replica);
             due = true;
         }
+    }
+
+    /** Records that a replica's log was damaged when it was opened. */
+    public void foundAtOpen(ReplicaId replica) {
+        resumable.putIfAbsent(replica, true);
     }
 
     /** Returns whether there is nothing to report, regardless of the image. */
@@ -83,6 +92,7 @@ public final class DamageReports {
         }
         cases.entrySet().removeIf(e -> isOver(e.getKey(), e.getValue(), broker.get(), image));
         renewed.removeIf(id -> !isHosted(id, broker.get(), image));
+        resumable.keySet().removeIf(id -> !isHosted(id, broker.get(), image));
         renewed.stream()
                 .filter(id -> broker.get().isDamaged(id) && !cases.containsKey(id))
                 .forEach(this::renew);
@@ -103,19 +113,35 @@ public final class DamageReports {
 
     /** Returns the replicas to recreate now. Each is returned once, unless {@link #notStarted} is called for it. */
     public List<ReplicaId> startAfresh(BrokerRef self, MetadataImage image) {
+        return start(self, image, (id, p) -> !resumable.getOrDefault(id, false) && canRefetch(self.nodeId(), p, image));
+    }
+
+    /** Returns the replicas to resume now, like {@link #startAfresh}. */
+    public List<ReplicaId> resume(BrokerRef self, MetadataImage image) {
+        return start(self, image, (id, p) -> resumable.getOrDefault(id, !p.hasLeader()));
+    }
+
+    private List<ReplicaId> start(BrokerRef self, MetadataImage image, BiPredicate<ReplicaId, PartitionImage> isDue) {
         var broker = broker(self, image);
         if (broker.isEmpty()) {
             return List.of();
         }
         var now = of(Stage.FOUND).stream()
-                .filter(id -> broker.get().isDamaged(id) && canRefetch(self.nodeId(), id, image))
+                .filter(id -> broker.get().isDamaged(id))
+                .filter(id -> image.topics()
+                        .find(id)
+                        .filter(p -> !p.isr().contains(self.nodeId())
+                                && !p.elr().contains(self.nodeId())
+                                && isDue.test(id, p))
+                        .isPresent())
                 .toList();
         now.forEach(id -> stage(id, Stage.STARTING));
         return now;
     }
 
-    /** Records that the replica was recreated with a durable, empty log. */
+    /** Records that the replica has a durable log again, which is empty or a prefix of the old one. */
     public void started(ReplicaId replica) {
+        resumable.remove(replica);
         renewed.add(replica);
         renew(replica);
     }
@@ -128,6 +154,12 @@ public final class DamageReports {
     /** Records that the replica could not be recreated, so that it is retried. */
     public void notStarted(ReplicaId replica) {
         stage(replica, Stage.FOUND);
+    }
+
+    /** Records that nothing of the replica's log can be used, so that it waits for a leader to copy. */
+    public void notResumable(ReplicaId replica) {
+        resumable.put(replica, false);
+        notStarted(replica);
     }
 
     private void stage(ReplicaId replica, Stage stage) {
@@ -155,15 +187,8 @@ public final class DamageReports {
                 .contains(self.id());
     }
 
-    private static boolean canRefetch(int self, ReplicaId id, MetadataImage image) {
-        return image.topics()
-                .find(id)
-                .filter(p -> p.hasLeader()
-                        && p.leader() != self
-                        && image.isEligible(p.leader())
-                        && !p.isr().contains(self)
-                        && !p.elr().contains(self))
-                .isPresent();
+    private static boolean canRefetch(int self, PartitionImage p, MetadataImage image) {
+        return p.hasLeader() && p.leader() != self && image.isEligible(p.leader());
     }
 
     private List<ReplicaId> of(Stage stage) {

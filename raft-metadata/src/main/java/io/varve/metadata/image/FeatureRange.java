@@ -85,6 +85,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on, followers with a full disk keep their sessions, and leaderships move away from a full node (H14, H17). */
     public static final int FULL_DISKS = 14;
 
+    /** From this level on, replicas with holes stay in service, and are patched from other copies (H1 to H13). */
+    public static final int REPAIR = 14;
+
     /** The levels that this release supports. */
     public static final FeatureRange SUPPORTED = new FeatureRange(1, FULL_DISKS);
 

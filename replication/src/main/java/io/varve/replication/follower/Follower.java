@@ -396,6 +396,11 @@ public final class Follower {
         highWatermark.logReopened();
     }
 
+    /** Has the leader open a new session, whose handshake replays the producer state (H8). */
+    public void restartSession() {
+        endSession(NackCode.UNKNOWN_SESSION, "this replica must replay its producer state");
+    }
+
     /** Stops following permanently. */
     public void stop(NackCode code, String detail) {
         endSession(code, detail);

@@ -4,6 +4,7 @@ package io.varve.replication.port;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.storage.Chunk;
 import io.varve.storage.EpochEntry;
+import io.varve.storage.Hole;
 import io.varve.storage.LogException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -54,6 +55,11 @@ public interface ReplicaLog {
 
     /** Returns whether the log has failed. It then accepts no appends until it is reopened. */
     boolean failed();
+
+    /** Returns the known holes in offset order (H1). */
+    default List<Hole> holes() {
+        return List.of();
+    }
 
     // ---- appends
 
@@ -135,8 +141,9 @@ public interface ReplicaLog {
      * the producer state, the log is reopened at offset 0 (P41).
      *
      * @param producers the encoded producer state as of {@code offset}, or null if that is empty
+     * @param keepsOld whether records from {@code offset} on are kept as a donor until the replica is in sync again (H10)
      */
-    void resetTo(long offset, @Nullable ByteBuffer producers, Done done);
+    void resetTo(long offset, @Nullable ByteBuffer producers, boolean keepsOld, Done done);
 
     /**
      * Advances the log start offset to the lower of {@code offset} and {@code highWatermark}; it never moves back

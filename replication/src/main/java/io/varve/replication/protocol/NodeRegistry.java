@@ -34,6 +34,11 @@ public interface NodeRegistry {
         return false;
     }
 
+    /** Returns whether the cluster's feature level lets a replica with holes stay in service (H6). */
+    default boolean allowsRepair() {
+        return false;
+    }
+
     /** Returns whether the node is drained, and so is expected to stop soon (P54). */
     default boolean isDrained(int nodeId) {
         return false;

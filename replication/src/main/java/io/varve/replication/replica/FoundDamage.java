@@ -2,49 +2,154 @@
 package io.varve.replication.replica;
 
 import io.varve.replication.DamageException;
+import io.varve.replication.RejectReason;
+import io.varve.replication.Role;
+import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
-import java.util.stream.Stream;
+import io.varve.storage.Hole;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The damage that a read or the scrub has found in a running replica (P34). The replica stops if another one has all committed records.
- * Otherwise it keeps running, because a log that lacks one batch is more useful than none, and every read of that batch is refused.
+ * Decides what damage means for a running replica. From feature level 14 it stays in service while its node repairs the holes (H6), and a
+ * replay or a truncation waits for that (H8). Below that level it stops if another replica has all committed records (P34).
  * <i>Confined to the partition loop.</i>
  */
-final class FoundDamage {
-    private final String partition;
-    private final int nodeId;
-    private @Nullable String detail;
+public final class FoundDamage {
+    private static final long RETRY_MIN_NANOS = 100_000_000L;
+    private static final long RETRY_MAX_NANOS = 1_000_000_000L;
 
-    FoundDamage(String partition, int nodeId) {
+    /** A repair from a reachable donor takes much less, so a leader that is blocked this long hands over. */
+    private static final long RESIGN_NANOS = 3_000_000_000L;
+
+    private final String partition;
+    private final RoleState current;
+    private final ReplicaLog log;
+    private @Nullable NodeRegistry members;
+    private @Nullable String detail;
+    private @Nullable List<Hole> blockedBy; // the known holes when a replay or a truncation last failed
+    private long blockedNanos;
+    private int stuckEpoch; // the leader epoch that has been unable to continue since stuckNanos, or 0
+    private long stuckNanos;
+
+    FoundDamage(String partition, RoleState current, ReplicaLog log) {
         this.partition = partition;
-        this.nodeId = nodeId;
+        this.current = current;
+        this.log = log;
+    }
+
+    void onMembers(NodeRegistry registry) {
+        members = registry;
     }
 
     void found(String what) {
         detail = what;
     }
 
-    /** Throws the exception that stops the replica, if it is damaged and another complete copy is available. */
-    void stopIfReplaceable(@Nullable PartitionState state, @Nullable NodeRegistry members) {
-        if (detail != null && hasOtherCopy(state, members)) {
-            throw new DamageException("partition " + partition + ": this replica is damaged: " + detail);
+    /** Returns whether the feature level lets this node patch the log. */
+    public boolean isRepairable() {
+        return members != null && members.allowsRepair();
+    }
+
+    private @Nullable String description() {
+        List<Hole> holes = log.holes();
+        return detail != null && !isRepairable()
+                ? detail
+                : holes.isEmpty() ? null : holes.get(0).detail();
+    }
+
+    /** Throws the exception that stops the replica, if it is damaged, cannot be patched, and another complete copy is available. */
+    void stopIfReplaceable() {
+        if (!isRepairable() && description() != null && hasOtherCopy()) {
+            throw new DamageException("partition " + partition + ": this replica is damaged: " + description());
         }
     }
 
     /** Returns whether another member of the ISR or the ELR is on an eligible node. */
-    boolean hasOtherCopy(@Nullable PartitionState state, @Nullable NodeRegistry members) {
-        return state != null
-                && members != null
-                && Stream.concat(state.isr().stream(), state.elr().stream())
-                        .anyMatch(node -> node != nodeId && members.isEligible(node));
+    public boolean hasOtherCopy() {
+        PartitionState state = current.metadata;
+        return state != null && (hasOther(state.isr()) || hasOther(state.elr()));
+    }
+
+    private boolean hasOther(List<Integer> nodes) {
+        NodeRegistry registry = members;
+        return registry != null
+                && nodes.stream().anyMatch(node -> node != current.settings.nodeId() && registry.isEligible(node));
+    }
+
+    /** Returns whether a wrong checksum must fail a replay. Without any source of a repair, a doubtful state is more useful than none. */
+    public boolean checksProducers() {
+        PartitionState state = current.metadata;
+        return hasOtherCopy()
+                || (isRepairable() && state != null && state.replicas().size() > 1);
+    }
+
+    /** Returns the error for a reader at a hole. From feature level 14, only an operator lets readers skip it (H1, H13). */
+    public RejectReason readRefusal() {
+        if (isRepairable()) {
+            return RejectReason.KAFKA_STORAGE_ERROR;
+        }
+        return hasOtherCopy() ? RejectReason.NOT_LEADER_OR_FOLLOWER : RejectReason.CORRUPT_MESSAGE;
+    }
+
+    /** Notes that damage has failed a replay or a truncation. */
+    void blocked(String what) {
+        found(what);
+        blockedBy = log.holes();
+        blockedNanos = current.nowNanos;
+    }
+
+    void unblocked() {
+        blockedBy = null;
+    }
+
+    boolean isBlocked() {
+        return blockedBy != null;
+    }
+
+    /** Returns whether a replay or a truncation may start. After a failure, it waits for the holes to change. */
+    boolean mayRetry() {
+        if (blockedBy == null) {
+            return true;
+        }
+        long waited = current.nowNanos - blockedNanos;
+        return waited >= RETRY_MIN_NANOS
+                && (!log.holes().equals(blockedBy) || (blockedBy.isEmpty() && waited >= RETRY_MAX_NANOS));
+    }
+
+    /** Returns whether this leader cannot start (H8), or has a hole that may keep its followers from committing (H7). */
+    boolean isStuck() {
+        if (current.leader == null) {
+            return current.role == Role.STARTING && isBlocked();
+        }
+        List<Hole> holes = log.holes();
+        return !holes.isEmpty() && holes.get(holes.size() - 1).endOffset() > current.leader.highWatermark();
+    }
+
+    /** Returns whether this leader has been stuck for too long, and another ISR member can lead. */
+    boolean mustResign() {
+        if (!isStuck()) {
+            stuckEpoch = 0;
+            return false;
+        }
+        if (stuckEpoch != current.leaderEpoch()) {
+            stuckEpoch = current.leaderEpoch();
+            stuckNanos = current.nowNanos;
+        }
+        return current.nowNanos - stuckNanos >= RESIGN_NANOS
+                && current.metadata != null
+                && hasOther(current.metadata.isr());
     }
 
     /** Returns the description of the damage, or the given text if there is none. */
     String orElse(String otherProblem) {
-        return detail == null
-                ? otherProblem
-                : "this replica is damaged, and no other in-sync replica is available to take over: " + detail;
+        String what = description();
+        if (what == null) {
+            return otherProblem;
+        }
+        return isRepairable()
+                ? "this replica is damaged, and waits for a repair: " + what
+                : "this replica is damaged, and no other in-sync replica is available to take over: " + what;
     }
 }

@@ -21,6 +21,7 @@ final class LogFailures {
 
     private final String name;
     private final ReplicaLog log;
+    private final FoundDamage damage;
     private final RoleState current;
     private final KnownProducers producers;
     private final Follower follower;
@@ -33,7 +34,7 @@ final class LogFailures {
     LogFailures(
             String name,
             ReplicaLog log,
-            boolean logFailed,
+            FoundDamage damage,
             RoleState current,
             KnownProducers producers,
             Follower follower,
@@ -41,7 +42,8 @@ final class LogFailures {
             Runnable cancelTruncation) {
         this.name = name;
         this.log = log;
-        this.logFailed = logFailed;
+        this.logFailed = log.failed();
+        this.damage = damage;
         this.current = current;
         this.producers = producers;
         this.follower = follower;
@@ -64,15 +66,16 @@ final class LogFailures {
     }
 
     /**
-     * Handles a failed truncation or replay. A full disk, an I/O error and a failed log lead to a reopening; anything else stops the
-     * replica.
+     * Handles a failed truncation or replay. A full disk, an I/O error and a failed log lead to a reopening, damage waits for
+     * a repair, and anything else stops the replica.
      */
     void onChangeFailed(String operation, LogException.Kind kind, String detail) {
         if (log.failed() || kind == LogException.Kind.DISK_FULL || kind == LogException.Kind.IO) {
             onLogFailed(kind, detail);
+        } else if (kind == LogException.Kind.DAMAGED) {
+            damage.blocked(operation + " failed: " + detail); // H8
         } else {
-            String why = "partition " + name + ": " + operation + " failed: " + detail;
-            throw kind == LogException.Kind.DAMAGED ? new DamageException(why) : new InvariantException(why);
+            throw new InvariantException("partition " + name + ": " + operation + " failed: " + detail);
         }
     }
 

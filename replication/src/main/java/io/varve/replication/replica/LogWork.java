@@ -43,8 +43,8 @@ final class LogWork {
         log.truncateTo(offset, begin("truncation", then, failure));
     }
 
-    void resetTo(long offset, @Nullable ByteBuffer producers, LongConsumer then, Failure failure) {
-        log.resetTo(offset, producers, begin("truncation", then, failure));
+    void resetTo(long offset, @Nullable ByteBuffer producers, boolean keepsOld, LongConsumer then, Failure failure) {
+        log.resetTo(offset, producers, keepsOld, begin("truncation", then, failure));
     }
 
     void reopen(LongConsumer then, Failure failure) {

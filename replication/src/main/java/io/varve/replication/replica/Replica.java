@@ -323,14 +323,18 @@ public final class Replica {
         event(() -> roles.failures().onLogFailed(kind, detail, writtenEndOffset, flushedEndOffset));
     }
 
-    /** Reports corruption in data that was durable (P34). The replica stops as soon as the metadata shows another complete copy. */
+    /** Reports corruption in data that was durable. {@link FoundDamage} decides whether the replica stops. */
     public void damageFound(String detail) {
         event(() -> roles.damageFound(detail));
     }
 
     /** Returns whether another replica would take over if this one were found damaged. */
     public boolean hasOtherCopy() {
-        return roles.hasOtherCopy();
+        return damage().hasOtherCopy();
+    }
+
+    public FoundDamage damage() {
+        return roles.damage();
     }
 
     // ---- time
@@ -393,9 +397,8 @@ public final class Replica {
     }
 
     private void asLeader(Consumer<Leader> what) {
-        Leader leader = current.leader;
-        if (leader != null) {
-            what.accept(leader);
+        if (current.leader != null) {
+            what.accept(current.leader);
         }
     }
 

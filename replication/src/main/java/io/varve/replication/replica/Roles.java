@@ -62,11 +62,10 @@ final class Roles {
         this.current = current;
         this.log = log;
         this.port = port;
-        boolean isLogFailed = log.failed();
-        this.producers = new KnownProducers(log.stagedEndOffset() == 0 && !isLogFailed);
+        this.producers = new KnownProducers(log.stagedEndOffset() == 0 && !log.failed());
         this.work = new LogWork(log, events);
         this.resignation = new PendingResignation(port);
-        this.damage = new FoundDamage(name, current.settings.nodeId());
+        this.damage = new FoundDamage(name, current, log);
         this.leaderParts = new LeaderParts(
                 name,
                 id,
@@ -78,8 +77,8 @@ final class Roles {
                 this::damageFound);
         this.follower = new Follower(id, current.settings, highWatermark, log, producers, port);
         this.startMoves = new StartMoves(name, log, events, follower::logStartMoving, this::damageFound);
-        this.failures = new LogFailures(
-                name, log, isLogFailed, current, producers, follower, resignation, this::cancelTruncation);
+        this.failures =
+                new LogFailures(name, log, damage, current, producers, follower, resignation, this::cancelTruncation);
         this.truncation = new Truncation(name, log, producers, follower, work, failures::onChangeFailed, this::advance);
         this.remoteStart = new RemoteStart(current, log, port, follower, events);
     }
@@ -109,6 +108,7 @@ final class Roles {
                             + next.leaderEpoch() + ", but the previous leader epoch was " + before.leaderEpoch());
         }
         members = registry;
+        damage.onMembers(registry);
         follower.onMembers(registry);
         current.metadata = next;
         leaderParts.peers().flaps().onMetadata(next, registry, current.nowNanos);
@@ -151,6 +151,7 @@ final class Roles {
 
     void onMembers(NodeRegistry registry) {
         members = registry;
+        damage.onMembers(registry);
         follower.onMembers(registry);
         if (current.leader != null) {
             current.leader.membersChanged(registry, current.nowNanos);
@@ -190,22 +191,28 @@ final class Roles {
 
     /** Starts the next step that is due, unless one is in progress. */
     void advance() {
-        damage.stopIfReplaceable(current.metadata, members);
+        damage.stopIfReplaceable();
         if (work.isBusy()) {
             return;
+        }
+        if (producers.areValid()) {
+            damage.unblocked();
         }
         if (failures.isLogFailed()) {
             failures.reopenIfDue(work);
         } else if (truncation.isDue()) {
-            if (isWritten()) {
+            if (isWritten() && (truncation.skipsReplay() || damage.mayRetry())) {
                 truncation.advance();
             }
         } else if (current.role == Role.STARTING && isRegistered()) {
             if (producers.areValid()) {
                 lead();
-            } else if (isWritten()) {
+            } else if (isWritten() && damage.mayRetry()) {
                 work.replayProducers(producers::replayed, failures::onChangeFailed);
             }
+        } else if (current.role == Role.FOLLOWING && damage.isBlocked() && damage.mayRetry()) {
+            damage.unblocked();
+            follower.restartSession();
         }
     }
 
@@ -254,7 +261,7 @@ final class Roles {
     /** Called when a read or the scrub has found corruption in data that was durable (P34). */
     void damageFound(String detail) {
         damage.found(detail);
-        damage.stopIfReplaceable(current.metadata, members);
+        damage.stopIfReplaceable();
     }
 
     void diskFull(@Nullable DiskShortage shortage) { // H14
@@ -272,8 +279,8 @@ final class Roles {
         }
     }
 
-    boolean hasOtherCopy() {
-        return damage.hasOtherCopy(current.metadata, members);
+    FoundDamage damage() {
+        return damage;
     }
 
     // ---- shutdown and failure
@@ -314,6 +321,11 @@ final class Roles {
 
     void tick() {
         resignation.tick(current.nowNanos);
+        if (damage.mustResign()) { // H7, H8
+            String why = damage.orElse("its log is damaged");
+            current.endLeader(follower, RejectReason.KAFKA_STORAGE_ERROR, why);
+            failures.resign(RejectReason.KAFKA_STORAGE_ERROR, why);
+        }
     }
 
     // ---- state
@@ -352,6 +364,8 @@ final class Roles {
                 || truncation.isDue()
                 || (failures.isLogFailed() && !failures.isOffline())
                 || current.role == Role.STARTING
+                || (current.role == Role.FOLLOWING && damage.isBlocked())
+                || damage.isStuck()
                 || (current.leader != null && current.leader.isWaiting());
     }
 

@@ -8,6 +8,7 @@ import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.producer.KnownProducers;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.storage.EpochEntry;
+import io.varve.storage.LogException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,7 @@ final class Truncation {
     private final Runnable nextStep;
     private @Nullable TruncationRequest started; // set once the log is truncated and only the producer state remains
     private boolean producersStored;
+    private boolean isReplayBlocked;
 
     /** @param nextStep starts the replica's next step */
     Truncation(
@@ -67,9 +69,11 @@ final class Truncation {
             apply(request);
         } else if (shipped != null && follower.isTruncating()) {
             storeProducers(shipped);
-        } else if (!producers.areValid() && follower.isTruncating()) {
-            work.replayProducers(producers::replayed, onChangeFailed); // Replaying now saves the time at a failover.
+        } else if (!producers.areValid() && follower.isTruncating() && !isReplayBlocked) {
+            // Replaying now saves the time at a failover.
+            work.replayProducers(producers::replayed, this::onReplayFailed);
         } else {
+            isReplayBlocked = false;
             started = null;
             producersStored = false;
             follower.truncationDone();
@@ -77,10 +81,21 @@ final class Truncation {
         }
     }
 
+    private void onReplayFailed(String operation, LogException.Kind kind, String detail) {
+        isReplayBlocked = kind == LogException.Kind.DAMAGED;
+        onChangeFailed.failed(operation, kind, detail);
+    }
+
+    /** Returns whether the next step only ends the truncation, so that the replica follows without its producer state (H8). */
+    boolean skipsReplay() {
+        return isReplayBlocked;
+    }
+
     private void apply(TruncationRequest request) {
         if (request.reset()) {
             producers.lost(); // I18: the log keeps its records until the reset is done.
-            work.resetTo(request.toOffset(), request.producers(), end -> applied(request), onChangeFailed);
+            boolean keepsOld = follower.diskFull() == null; // H10, H16
+            work.resetTo(request.toOffset(), request.producers(), keepsOld, end -> applied(request), onChangeFailed);
         } else if (request.toOffset() < log.stagedEndOffset() || hasEpochFrom(request.toOffset())) {
             if (request.toOffset() < log.stagedEndOffset()) {
                 producers.lost();

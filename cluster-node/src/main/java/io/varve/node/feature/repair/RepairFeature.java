@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.feature.repair;
+
+import io.varve.grpc.call.ServiceBinder;
+import io.varve.loop.Loop;
+import io.varve.node.feature.Feature;
+import io.varve.node.feature.FeatureContext;
+import io.varve.node.repair.Donor;
+import io.varve.node.repair.HoleRepair;
+import io.varve.node.repair.RepairNode;
+import io.varve.node.repair.ReplacedLogs;
+import io.varve.proto.internal.v1.RepairServiceGrpc;
+import io.varve.storage.DataDirectory;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Repairs this node's logs, and serves its copies to the repairs of other nodes. <i>Thread-safe</i> once it has started. */
+public final class RepairFeature implements Feature {
+    private static final Logger LOG = LoggerFactory.getLogger(RepairFeature.class);
+    private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(30);
+
+    private final FeatureContext node;
+    private final Supplier<DataDirectory> directory;
+    private volatile @Nullable HoleRepair repair; // volatile: set at the start, read by loops
+    private @Nullable Loop loop;
+    private CompletableFuture<Void> sweep = CompletableFuture.completedFuture(null); // confined to the timer
+
+    public RepairFeature(FeatureContext node, Supplier<DataDirectory> directory) {
+        this.node = node;
+        this.directory = directory;
+    }
+
+    @Override
+    public String name() {
+        return "repair";
+    }
+
+    @Override
+    public void start() {
+        RepairNode resources = new RepairNode(
+                directory.get(),
+                node::image,
+                id -> Optional.ofNullable(node.replica(id.topicId(), id.partition())),
+                node.router().peers(),
+                node.backlogReads());
+        loop = node.loops().open("repair", () -> {}, failure -> FeatureContext.failed("a repair", failure));
+        HoleRepair started = new HoleRepair(resources, loop);
+        repair = started;
+        Donor donor = new Donor(resources);
+        node.serve(new ServiceBinder(RepairServiceGrpc.getServiceDescriptor(), node.calls())
+                .peer(RepairServiceGrpc.getRepairReadMethod(), donor::read)
+                .peer(RepairServiceGrpc.getScrubReplicaMethod(), donor::scrub)
+                .peer(
+                        RepairServiceGrpc.getDescribeHolesMethod(),
+                        request -> CompletableFuture.supplyAsync(() -> started.describe(request), node.calls())));
+        ReplacedLogs replaced = new ReplacedLogs(resources, () -> node.disk().refusal() != null);
+        node.every("deleting replaced logs", SWEEP_INTERVAL, () -> sweep(replaced));
+    }
+
+    /** Only a node with a lease knows that its metadata is up to date. */
+    private void sweep(ReplacedLogs replaced) {
+        if (sweep.isDone() && directory.get().failure().isEmpty()) {
+            sweep = node.hasLease()
+                    .thenCompose(hasLease -> hasLease ? replaced.sweep() : CompletableFuture.completedFuture(null))
+                    .whenComplete((none, failure) -> {
+                        if (failure != null) {
+                            LOG.warn("could not delete the replaced logs, retrying: {}", failure.getMessage());
+                        }
+                    });
+        }
+    }
+
+    /** Returns the repair of the started feature. */
+    public HoleRepair repair() {
+        return Objects.requireNonNull(repair);
+    }
+
+    @Override
+    public void stop() {
+        if (loop != null) {
+            loop.close();
+        }
+    }
+}

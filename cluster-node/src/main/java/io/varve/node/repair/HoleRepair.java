@@ -1,0 +1,241 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.repair;
+
+import io.varve.broker.error.BrokerException;
+import io.varve.loop.Loop;
+import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.PartitionImage;
+import io.varve.proto.Uuids;
+import io.varve.proto.internal.v1.DescribeHolesRequest;
+import io.varve.proto.internal.v1.DescribeHolesResponse;
+import io.varve.proto.internal.v1.ReplicaHole;
+import io.varve.replication.Partition;
+import io.varve.storage.Hole;
+import io.varve.storage.LogId;
+import io.varve.storage.LogRepair.Outcome;
+import io.varve.storage.PartitionLog;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Repairs the holes of this node's logs (H5), and applies the fillers of abandoned offsets (H13). Each log has one step in flight, and a few
+ * logs have one at a time. A log without progress is tried again after a growing pause, without end. <i>Thread-safe.</i>
+ */
+public final class HoleRepair {
+    private static final Logger LOG = LoggerFactory.getLogger(HoleRepair.class);
+    private static final int ACTIVE_MAX = 4;
+    private static final int DESCRIBED_MAX = 1000;
+    private static final long PAUSE_MIN_NANOS = 100_000_000L;
+    private static final long PAUSE_MAX_NANOS = 3_200_000_000L;
+
+    private final RepairNode node;
+    private final Loop loop;
+    private final Map<LogId, Case> cases = new ConcurrentHashMap<>(); // changed on the loop
+    private final Deque<Case> ready = new ArrayDeque<>();
+    private final LongAdder patchedBytes = new LongAdder();
+    private final LongAdder patches = new LongAdder();
+    private final LongAdder rebuilds = new LongAdder();
+    private int active;
+
+    /** A log with holes or fillers. */
+    private static final class Case {
+        final LogId id;
+        final Set<ByteBuffer> fillers = new LinkedHashSet<>();
+        long pauseNanos;
+        String lastFailure = "";
+        Map<Long, RepairRound.Missing> lastMissing = Map.of();
+
+        /** What two rounds in a row have missed: in the first, a donor may not know the bounds of its own hole yet. */
+        volatile Map<Long, RepairRound.Missing> lost = Map.of();
+
+        Case(LogId id) {
+            this.id = id;
+        }
+    }
+
+    public HoleRepair(RepairNode node, Loop loop) {
+        this.node = node;
+        this.loop = loop;
+    }
+
+    /** Starts to repair the holes of a log, unless that is under way. */
+    public void check(LogId id) {
+        add(id, null);
+    }
+
+    /**
+     * Replaces the offsets that these batches cover on this node, whether they are a hole or intact. It is idempotent, and is retried until
+     * it is done or the log is gone.
+     */
+    public void fill(LogId id, ByteBuffer fillers) {
+        add(id, fillers.slice());
+    }
+
+    private void add(LogId id, @Nullable ByteBuffer fillers) {
+        loop.post(() -> {
+            Case known = cases.get(id);
+            Case one = known == null ? new Case(id) : known;
+            one.pauseNanos = 0;
+            if (fillers != null) {
+                one.fillers.add(fillers);
+            }
+            if (known == null) {
+                cases.put(id, one);
+                enqueue(one);
+            }
+        });
+    }
+
+    private void enqueue(Case one) {
+        ready.add(one);
+        startReady();
+    }
+
+    private void startReady() {
+        while (active < ACTIVE_MAX && !ready.isEmpty()) {
+            Case one = ready.remove();
+            PartitionLog log = node.directory().find(one.id).orElse(null);
+            if (log == null || (one.fillers.isEmpty() && log.holes().isEmpty())) {
+                cases.remove(one.id);
+                continue;
+            }
+            active++;
+            var unused = step(one, log)
+                    .whenCompleteAsync((progressed, failure) -> ended(one, progressed, failure), loop::post);
+        }
+    }
+
+    /** Completes with whether the next step may follow at once. */
+    private CompletableFuture<Boolean> step(Case one, PartitionLog log) {
+        Partition replica = node.replicas().apply(one.id).orElse(null);
+        PartitionImage state = node.state(one.id).orElse(null);
+        if (replica == null
+                || state == null
+                || log.damage().isPresent()
+                || node.image().get().featureLevel() < FeatureRange.REPAIR) {
+            return CompletableFuture.completedFuture(false);
+        }
+        // A fill that fails has often just found a hole, so the round runs in any case.
+        return fill(one, log)
+                .exceptionally(failure -> {
+                    LOG.debug("{}: could not apply fillers yet: {}", replica, failure.toString());
+                    return false;
+                })
+                .thenComposeAsync(
+                        filled -> filled
+                                ? CompletableFuture.completedFuture(true)
+                                : repair(one, new RepairRound(node, loop, replica, log, state)),
+                        loop::post);
+    }
+
+    private CompletableFuture<Boolean> fill(Case one, PartitionLog log) {
+        if (one.fillers.isEmpty()) {
+            return CompletableFuture.completedFuture(false);
+        }
+        ByteBuffer fillers = one.fillers.iterator().next();
+        one.fillers.remove(fillers);
+        one.fillers.add(fillers); // It goes last, because it may have to wait for one of the others.
+        return node.onDisk(() -> log.repair().fill(fillers))
+                .thenCompose(Function.identity())
+                .thenApplyAsync(
+                        outcome ->
+                                outcome == Outcome.APPLIED || (outcome == Outcome.DONE && one.fillers.remove(fillers)),
+                        loop::post);
+    }
+
+    private CompletableFuture<Boolean> repair(Case one, RepairRound round) {
+        return round.run().thenApply(none -> {
+            patchedBytes.add(round.patchedBytes);
+            patches.add(round.patches);
+            rebuilds.add(round.rebuilds ? 1 : 0);
+            Map<Long, RepairRound.Missing> confirmed = new TreeMap<>(round.missing);
+            confirmed.keySet().retainAll(one.lastMissing.keySet());
+            one.lastMissing = round.missing;
+            one.lost = confirmed;
+            return round.patches > 0;
+        });
+    }
+
+    private void ended(Case one, @Nullable Boolean progressed, @Nullable Throwable failure) {
+        active--;
+        String problem = failure == null
+                ? ""
+                : String.valueOf(BrokerException.unwrap(failure).getMessage());
+        if (!problem.isEmpty() && !problem.equals(one.lastFailure)) {
+            LOG.warn("log {}: its repair is retried: {}", one.id, problem);
+        }
+        one.lastFailure = problem;
+        if (Boolean.TRUE.equals(progressed)) {
+            one.pauseNanos = 0;
+            ready.add(one);
+        } else {
+            one.pauseNanos = Math.min(PAUSE_MAX_NANOS, Math.max(PAUSE_MIN_NANOS, 2 * one.pauseNanos));
+            loop.schedule(one.pauseNanos, () -> enqueue(one));
+        }
+        startReady();
+    }
+
+    /** Lists the known holes, at every feature level. It does not block. */
+    public DescribeHolesResponse describe(DescribeHolesRequest request) {
+        int limit = request.getLimit() <= 0 ? DESCRIBED_MAX : Math.min(request.getLimit(), DESCRIBED_MAX);
+        var response = DescribeHolesResponse.newBuilder();
+        for (PartitionLog log : node.directory().logs().values()) {
+            for (Hole hole : log.holes()) {
+                if (request.getTopicId().isEmpty()
+                        || Uuids.toBytes(log.id().topicId()).equals(request.getTopicId())) {
+                    response.setTotal(response.getTotal() + 1);
+                    if (response.getHolesCount() < limit) {
+                        response.addHoles(describe(log, hole));
+                    }
+                }
+            }
+        }
+        return response.build();
+    }
+
+    private ReplicaHole describe(PartitionLog log, Hole hole) {
+        Case one = cases.get(log.id());
+        RepairRound.Missing lost = one == null ? null : one.lost.get(hole.baseOffset());
+        var described = ReplicaHole.newBuilder()
+                .setTopicId(Uuids.toBytes(log.id().topicId()))
+                .setPartition(log.id().partition())
+                .setBaseOffset(hole.baseOffset())
+                .setEndOffset(hole.endOffset())
+                .setLeaderEpoch(log.epochAt(hole.baseOffset()))
+                .setDetail(hole.detail());
+        if (lost != null && !hole.isStartSnapshot()) {
+            described.setLostEndOffset(Math.min(lost.endOffset(), hole.endOffset()));
+        }
+        return described
+                .addAllUnreachableNodes(lost == null ? List.of() : lost.unreachable())
+                .build();
+    }
+
+    /** Returns the bytes that donors have sent for the patches. */
+    public long patchedBytes() {
+        return patchedBytes.sum();
+    }
+
+    /** Returns the number of patches, each of which has one or more batches. */
+    public long patches() {
+        return patches.sum();
+    }
+
+    /** Returns how often a replica was stopped for a new copy, because it could not be patched (H11). */
+    public long rebuilds() {
+        return rebuilds.sum();
+    }
+}
