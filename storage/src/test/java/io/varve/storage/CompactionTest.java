@@ -357,6 +357,8 @@ class CompactionTest extends LogFixture {
                 .hasMessageContaining("damaged at offset 0");
         assertThat(pass.isDone()).isTrue();
         files.flipBit(segment, 8 * 65);
+        assertThat(compact(500)).as("H12").isEmpty();
+        log.repair().recheck().join();
         assertThat(text()).containsExactly("0 a=1", "1 a=2");
         assertThat(compact(500)).isPresent();
         assertThat(text()).containsExactly("1 a=2");

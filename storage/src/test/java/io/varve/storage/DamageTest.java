@@ -6,6 +6,7 @@ import static io.varve.storage.Batches.produced;
 import static io.varve.storage.Directories.FOLDER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -262,14 +263,18 @@ class DamageTest extends LogFixture {
         for (int i = 0; i < 3; i++) {
             SimFs missing = files.copy(1);
             missing.delete(segments.get(i));
-            assertThat(open(missing).damage()).as("missing " + i).isPresent();
+            assertThat(isDamaged(open(missing))).as("missing " + i).isTrue();
             SimFs misnamed = files.copy(1);
             misnamed.rename(segments.get(i), FOLDER.resolve("00000000000000000003.log"));
-            assertThat(open(misnamed).damage()).as("misnamed " + i).isPresent();
+            assertThat(isDamaged(open(misnamed))).as("misnamed " + i).isTrue();
         }
         SimFs overlapping = files.copy(1);
         overlapping.put(FOLDER.resolve("00000000000000000004.log"), files.contents(segments.get(1)));
-        assertThat(open(overlapping).damage()).isPresent();
+        assertThat(isDamaged(open(overlapping))).isTrue();
+    }
+
+    private static boolean isDamaged(PartitionLog log) {
+        return log.damage().isPresent() || !log.holes().isEmpty();
     }
 
     @Test
@@ -277,7 +282,9 @@ class DamageTest extends LogFixture {
         files.cut(filesNamed(".log").get(0), 10);
         for (int i = 0; i < 3; i++) {
             DataDirectory directory = Directories.open(files, Directories.ROOT, SETTINGS);
-            assertThat(directory.find(Directories.LOG).orElseThrow().damage()).isPresent();
+            assertThat(directory.find(Directories.LOG).orElseThrow().holes())
+                    .extracting(Hole::baseOffset, Hole::endOffset)
+                    .containsExactly(tuple(0L, 10L));
             directory.close();
         }
     }

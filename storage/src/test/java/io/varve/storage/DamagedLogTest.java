@@ -55,7 +55,7 @@ class DamagedLogTest extends LogFixture {
     }
 
     @Test
-    void shouldReportADamagedHeaderBelowTheLogStartThatHidesLaterBatches() throws Exception {
+    void shouldReadPastADamagedHeaderBelowTheLogStart() throws Exception {
         directory.close();
         files = new SimFs(1);
         create(LogSettings.DEFAULT);
@@ -66,7 +66,8 @@ class DamagedLogTest extends LogFixture {
 
         assertFails(Kind.DAMAGED, () -> log.read(4, 100, 100, Batches.MEMORY));
 
-        assertThat(found).extracting(Damage::offset).containsExactly(2L);
+        assertThat(Batches.readAll(log, 100)).hasSize(4);
+        assertThat(log.holes()).isEmpty();
     }
 
     @Test

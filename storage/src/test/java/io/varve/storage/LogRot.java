@@ -175,16 +175,11 @@ final class LogRot {
     }
 
     private static boolean scrubFinds(PartitionLog log) throws Exception {
-        try {
-            PartitionLog.Scrubbed at = log.scrub(log.logStartOffset(), SCRUB_BYTES);
-            while (!at.finished()) {
-                at = log.scrub(at.nextOffset(), SCRUB_BYTES);
-            }
-            return false;
-        } catch (LogException e) {
-            assertThat(e.kind()).isEqualTo(Kind.DAMAGED);
-            return true;
+        PartitionLog.Scrubbed at = log.scrub(log.logStartOffset(), SCRUB_BYTES);
+        while (at.damaged() == 0 && !at.finished()) {
+            at = log.scrub(at.nextOffset(), SCRUB_BYTES);
         }
+        return at.damaged() > 0 && !at.finished(); // The last step reports only the snapshot at the log start.
     }
 
     /** Every record read is the one that was written, from memory or because it is elsewhere; or else a read says that there is damage. */

@@ -164,8 +164,13 @@ class ReadCacheTest extends LogFixture {
         readTwice();
         Path segment = filesNamed("0.log").get(0);
         files.flipBit(segment, 8 * 590_000);
+        ByteBuf intact = log.read(1, BUDGET, 3, memory, cache);
+        assertThat(intact.readableBytes())
+                .as("only the batch before the damage")
+                .isBetween(200_000, 201_000);
+        intact.release();
         long usedBytes = memory.metric().usedDirectMemory();
-        assertFails(LogException.Kind.DAMAGED, () -> log.read(1, BUDGET, 3, memory, cache));
+        assertFails(LogException.Kind.DAMAGED, () -> log.read(2, BUDGET, 3, memory, cache));
         assertThat(memory.metric().usedDirectMemory()).isEqualTo(usedBytes);
     }
 

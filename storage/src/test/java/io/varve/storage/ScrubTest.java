@@ -4,9 +4,7 @@ package io.varve.storage;
 import static io.varve.storage.Batches.at;
 import static io.varve.storage.Batches.produced;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.varve.storage.LogException.Kind;
 import io.varve.storage.PartitionLog.Scrubbed;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -45,17 +43,14 @@ class ScrubTest extends LogFixture {
             }
             step = log.scrub(step.nextOffset(), maxBytes);
         }
-        long sealed = 0;
-        List<Path> segments = filesNamed(".log");
-        for (Path segment : segments.subList(0, segments.size() - 1)) {
-            sealed += files.contents(segment).length;
+        if (log.holes().isEmpty()) {
+            assertThat(bytes).isEqualTo(log.sizeBytes());
         }
-        assertThat(bytes).isEqualTo(sealed);
         return repaired;
     }
 
     @Test
-    void shouldReadEverySealedByteOnceAndFindNothing() throws Exception {
+    void shouldReadEveryByteOnceAndFindNothing() throws Exception {
         for (int maxBytes : new int[] {1, 100, 450, 1 << 20}) {
             assertThat(pass(maxBytes)).isZero();
         }
@@ -64,21 +59,22 @@ class ScrubTest extends LogFixture {
     }
 
     @Test
-    void shouldFindEveryFlippedBitOfSealedSegments() throws Exception {
+    void shouldFindEveryFlippedBitAndOnlyItsBatch() throws Exception {
         List<Path> segments = filesNamed(".log");
         int flips = 0;
-        for (Path segment : segments.subList(0, segments.size() - 1)) {
+        for (Path segment : segments) {
             for (int i = 0; i < files.contents(segment).length; i++) {
                 files.flipBit(segment, 8L * i + i % 8);
-                assertThatThrownBy(() -> pass(200))
+                pass(200);
+                assertThat(log.holes())
                         .as("%s byte %d", segment, i)
-                        .isInstanceOfSatisfying(
-                                LogException.class, e -> assertThat(e.kind()).isEqualTo(Kind.DAMAGED));
+                        .singleElement()
+                        .matches(hole -> hole.endOffset() == hole.baseOffset() + 2);
                 assertThat(listener.damage).hasSize(++flips);
                 files.flipBit(segment, 8L * i + i % 8);
+                log.repair().recheck().join();
             }
         }
-        pass(200); // readers that met a wrong header have mistrusted indexes on the way
         assertThat(pass(200)).isZero();
     }
 

@@ -251,8 +251,8 @@ class WriteBehindTest extends LogFixture {
         pool.drain();
         crashAndRestart();
 
-        assertThat(directory.logs().get(id).damage()).isPresent();
-        assertThat(dumpedOffsets(id)).containsExactly(0L, 1L, 2L, 3L);
+        assertThat(directory.logs().get(id).holes()).extracting(Hole::endOffset).containsExactly(1L);
+        assertThat(dumpedOffsets(id)).containsExactly(1L, 2L, 3L);
     }
 
     @Test

@@ -9,7 +9,6 @@ import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.DescribeHolesRequest;
 import io.varve.proto.internal.v1.DescribeHolesResponse;
 import io.varve.proto.internal.v1.ReplicaHole;
-import io.varve.replication.Partition;
 import io.varve.storage.Hole;
 import io.varve.storage.LogId;
 import io.varve.storage.LogRepair.Outcome;
@@ -120,24 +119,20 @@ public final class HoleRepair {
 
     /** Completes with whether the next step may follow at once. */
     private CompletableFuture<Boolean> step(Case one, PartitionLog log) {
-        Partition replica = node.replicas().apply(one.id).orElse(null);
         PartitionImage state = node.state(one.id).orElse(null);
-        if (replica == null
-                || state == null
-                || log.damage().isPresent()
-                || node.image().get().featureLevel() < FeatureRange.REPAIR) {
+        if (state == null || log.damage().isPresent() || node.image().get().featureLevel() < FeatureRange.REPAIR) {
             return CompletableFuture.completedFuture(false);
         }
         // A fill that fails has often just found a hole, so the round runs in any case.
         return fill(one, log)
                 .exceptionally(failure -> {
-                    LOG.debug("{}: could not apply fillers yet: {}", replica, failure.toString());
+                    LOG.debug("log {}: could not apply fillers yet: {}", one.id, failure.toString());
                     return false;
                 })
                 .thenComposeAsync(
                         filled -> filled
                                 ? CompletableFuture.completedFuture(true)
-                                : repair(one, new RepairRound(node, loop, replica, log, state)),
+                                : repair(one, new RepairRound(node, loop, log, state)),
                         loop::post);
     }
 

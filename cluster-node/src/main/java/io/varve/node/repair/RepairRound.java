@@ -7,6 +7,7 @@ import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.RepairReadRequest;
 import io.varve.proto.internal.v1.RepairReadResponse;
 import io.varve.replication.Partition;
+import io.varve.replication.ReplicaRepair;
 import io.varve.storage.Donation;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.Hole;
@@ -19,6 +20,7 @@ import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -51,7 +53,6 @@ final class RepairRound {
 
     private final RepairNode node;
     private final Loop loop;
-    private final Partition replica;
     private final PartitionLog log;
     private final PartitionImage state;
     private final List<Integer> donors;
@@ -61,10 +62,9 @@ final class RepairRound {
     private @Nullable Hole refused; // the last one for which a copy was refused
     private String refusal = ""; // describes a hole for which only such copies exist
 
-    RepairRound(RepairNode node, Loop loop, Partition replica, PartitionLog log, PartitionImage state) {
+    RepairRound(RepairNode node, Loop loop, PartitionLog log, PartitionImage state) {
         this.node = node;
         this.loop = loop;
-        this.replica = replica;
         this.log = log;
         this.state = state;
         // A node that is down costs a timeout, and this node's own other copies may need the object store.
@@ -141,7 +141,7 @@ final class RepairRound {
     }
 
     private RepairReadResponse unanswered(int donor, Throwable failure) {
-        LOG.debug("{}: node {} could not be asked for a repair: {}", replica, donor, failure.toString());
+        LOG.debug("log {}: node {} could not be asked for a repair: {}", log.id(), donor, failure.toString());
         return RepairReadResponse.newBuilder().setMissingEndOffset(-1).build();
     }
 
@@ -173,8 +173,8 @@ final class RepairRound {
                         patches++;
                         patchedBytes += response.getBatches().size();
                         LOG.info(
-                                "{}: patched its log from offset {} with a copy from node {}",
-                                replica,
+                                "log {}: patched its log from offset {} with a copy from node {}",
+                                log.id(),
                                 hole.baseOffset(),
                                 donor);
                     }
@@ -185,17 +185,25 @@ final class RepairRound {
     private void restore(RepairReadResponse response) {
         var snapshot = new ProducerSnapshot(
                 response.getProducersOffset(), response.getProducers().asReadOnlyByteBuffer());
-        then(replica.repair().restoreProducers(snapshot), isAtStart -> {
-            patches += isAtStart ? 1 : 0;
-            nextHole();
-        });
+        then(
+                replica()
+                        .map(replica -> replica.restoreProducers(snapshot))
+                        .orElse(CompletableFuture.completedFuture(false)),
+                isAtStart -> {
+                    patches += isAtStart ? 1 : 0;
+                    nextHole();
+                });
+    }
+
+    private Optional<ReplicaRepair> replica() {
+        return node.replicas().apply(log.id()).map(Partition::repair);
     }
 
     private void giveUp(Hole hole, long missingEnd) {
         if (hole.isStartSnapshot() && unreachable.isEmpty()) {
             LOG.error(
-                    "{}: no replica has the producer state at offset {}, so retries of earlier batches may be stored twice",
-                    replica,
+                    "log {}: no replica has the producer state at offset {}, so retries of earlier batches may be stored twice",
+                    log.id(),
                     hole.baseOffset());
             then(node.onDisk(this::abandonStartSnapshot), none -> nextHole());
             return;
@@ -225,9 +233,10 @@ final class RepairRound {
             rebuilds = !log.holes().isEmpty();
             if (rebuilds) {
                 missing.clear();
-                replica.repair()
-                        .rebuild(replica + ": no replica has the same batch, and node " + member + " has a whole log: "
-                                + refusal);
+                replica()
+                        .ifPresent(replica ->
+                                replica.rebuild("log " + log.id() + ": no replica has the same batch, and node "
+                                        + member + " has a whole log: " + refusal));
             }
             done.complete(null);
         });

@@ -85,7 +85,7 @@ final class BatchFinder {
                 return walk;
             }
         }
-        IndexEntry entry = floor(segment, file, offset);
+        IndexEntry entry = state.holes.after(segment, floor(segment, file, offset), offset);
         HeaderWalk walk = walk(segment, file, entry, offset);
         if (walk.problem() != null && entry.position() > 0 && rebuildIfWalkable(segment, file)) {
             LOG.warn("{}: an index entry did not point to a batch: {}", segment, walk.problem());

@@ -86,7 +86,6 @@ final class HoleSearch implements Closeable {
     String verifyPast(long lastOffset) throws IOException {
         int maxBatchBytes = state.settings().maxBatchBytes();
         try (BatchScan scan = new BatchScan(file, position, sizeBytes, offset, maxBatchBytes, state.chain())) {
-            scan.limitReadAhead(position); // Reading ahead could hit a neighbour's bad sector.
             while (offset < endOffset) {
                 if (!scan.next()) {
                     return scan.problem() == null || position >= file.size() ? "the file ends here" : scan.problem();

@@ -44,9 +44,24 @@ final class LogHoles {
     }
 
     private boolean isCurrent(Gap gap) {
+        return gap.endOffset() > state.offsets.start() && isInLog(gap);
+    }
+
+    private boolean isInLog(Gap gap) {
         Segments segments = state.segments();
         int index = segments.floorIndex(gap.baseOffset());
-        return index >= 0 && segments.all().get(index) == gap.segment() && gap.endOffset() > state.offsets.start();
+        return index >= 0 && segments.all().get(index) == gap.segment();
+    }
+
+    /** Returns the end of the last gap between the entry and the offset, which no walk could pass, or else the entry. It may be among deleted records. */
+    IndexEntry after(Segment segment, IndexEntry entry, long offset) {
+        IndexEntry from = entry;
+        for (Gap gap : gaps) {
+            if (gap.segment() == segment && gap.endOffset() > from.offset() && gap.endOffset() <= offset) {
+                from = new IndexEntry(gap.endOffset(), (int) gap.endPosition(), SegmentIndex.NO_TIMESTAMP);
+            }
+        }
+        return from;
     }
 
     @Nullable
@@ -86,9 +101,10 @@ final class LogHoles {
 
     /** Replaces the gaps that overlap these offsets. */
     void replace(long fromOffset, long endOffset, List<Gap> found) {
-        List<Gap> next = new ArrayList<>(gaps());
+        List<Gap> next = new ArrayList<>(gaps);
         next.removeIf(gap -> gap.baseOffset() < endOffset && gap.endOffset() > fromOffset);
-        found.stream().filter(this::isCurrent).forEach(next::add);
+        next.addAll(found);
+        next.removeIf(gap -> !isInLog(gap));
         next.sort(Comparator.comparingLong(Gap::baseOffset));
         List<Gap> kept = List.copyOf(next.subList(0, Math.min(MAX, next.size())));
         if (!kept.equals(gaps)) {
@@ -139,6 +155,7 @@ final class LogHoles {
             }
             for (long base : SegmentNames.offsets(files, state.directory, SegmentNames.UNREADABLE)) {
                 files.delete(state.directory.resolve(SegmentNames.of(base, SegmentNames.UNREADABLE)));
+                files.forceDirectory(state.directory); // Only the list of holes leads a later start here.
             }
             files.delete(state.directory.resolve(NAME));
         } catch (IOException e) {

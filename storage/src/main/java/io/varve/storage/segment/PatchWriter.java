@@ -82,14 +82,21 @@ final class PatchWriter {
     }
 
     /** Leaves zeros for the blocks that cannot be read, which belong to other holes. */
-    private static void copy(StoreFile source, long from, long until, StoreFile target, long shift) throws IOException {
+    private void copy(StoreFile source, long from, long until, StoreFile target, long shift) throws IOException {
         long end = Math.min(until, source.size());
         ByteBuffer block = ByteBuffer.allocate(COPY_BYTES);
         for (long at = from; at < end; ) {
             int read = source.read(block.clear().limit((int) Math.min(COPY_BYTES, end - at)), at);
             target.writeFully(block.flip(), at + shift);
-            at += read > 0 ? read : TolerantFile.BLOCK_BYTES - at % TolerantFile.BLOCK_BYTES;
+            at = read > 0 ? at + read : nextToTry(at);
         }
+    }
+
+    private long nextToTry(long unreadable) {
+        return state.holes.in(old).stream()
+                .mapToLong(Gap::endPosition)
+                .filter(end -> end > unreadable)
+                .reduce(unreadable + TolerantFile.BLOCK_BYTES - unreadable % TolerantFile.BLOCK_BYTES, Math::min);
     }
 
     void commit(LogWriter writer, ColdReads reads) throws IOException {

@@ -142,7 +142,7 @@ record SegmentRepair(LogState state, LogWriter writer, ColdReads reads, Producer
                 Gap hole = state.holes.at(offset);
                 int truncationStamp = state.offsets.truncationStamp();
                 Gap gap = hole != null ? hole : intactRun(offset, end, filler);
-                if (gap.endPosition() == gap.position() && hole == null) {
+                if (gap.endOffset() > offset && gap.endPosition() == gap.position() && hole == null) {
                     offset = gap.endOffset();
                     continue;
                 }
@@ -176,13 +176,20 @@ record SegmentRepair(LogState state, LogWriter writer, ColdReads reads, Producer
                 || state.compaction.mark().changedEndOffset() > offset;
         return reads.withSegmentTransient(reads.segmentOf(offset), (segment, file) -> {
             HeaderWalk walk = reads.finder().find(segment, file, offset);
-            long base = walk.offset();
-            long position = walk.position();
-            while (!stays && walk.next() && walk.nextOffset() <= Math.min(end, segment.endOffset())) {
-                walk.step();
+            try (HoleSearch run = new HoleSearch(state, segment)) {
+                run.seek(stays ? BatchHeader.nextOffset(first, 0) : walk.offset(), walk.position());
+                if (!stays) {
+                    run.verifyPast(end - 1);
+                }
+                return new Gap(
+                        segment,
+                        walk.offset(),
+                        walk.position(),
+                        run.offset(),
+                        run.position(),
+                        true,
+                        "its records were abandoned");
             }
-            long runEnd = stays ? BatchHeader.nextOffset(first, 0) : walk.offset();
-            return new Gap(segment, base, position, runEnd, walk.position(), true, "its records were abandoned");
         });
     }
 

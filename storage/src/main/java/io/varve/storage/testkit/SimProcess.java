@@ -5,6 +5,7 @@ import io.varve.storage.file.FileStore;
 import io.varve.storage.file.StoreFile;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -24,7 +25,7 @@ final class SimProcess implements FileStore {
 
     private FileStore alive() throws IOException {
         if (fs.process() != process) {
-            throw new IOException("the process is dead");
+            throw new InterruptedIOException("the process is dead");
         }
         return fs;
     }
