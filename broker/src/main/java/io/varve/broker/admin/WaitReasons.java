@@ -49,6 +49,10 @@ public final class WaitReasons {
         }
         List<Integer> missing =
                 move.to().stream().filter(node -> !p.isr().contains(node)).toList();
+        if (RepairWaits.needsScrub(image, p)) {
+            return "a scrub that leaves no damage on " + (move.to().size() == 1 ? "" : "one of ") + named(move.to())
+                    + (missing.isEmpty() ? "" : ", and enough replicas in sync; out of sync: " + named(missing));
+        }
         return missing.isEmpty()
                 ? "the controller to complete the reassignment"
                 : "more of nodes " + nodes(move.to()) + " to be in sync: " + nodes(missing)

@@ -7,6 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestImage;
 import io.varve.broker.security.Caller;
+import io.varve.metadata.command.CommandBody.AlterReassignments;
+import io.varve.metadata.command.MetadataCommand;
+import io.varve.metadata.machine.RepairWaits;
 import io.varve.proto.v1.AlterReassignmentsRequest;
 import io.varve.proto.v1.ListReassignmentsRequest;
 import io.varve.proto.v1.PinPartitionsRequest;
@@ -27,6 +30,12 @@ class ReassignmentOutcomeTest {
     @Test
     void shouldAcceptAFinishedReassignmentAgain() {
         assertThat(move(2, 1).getUnchanged()).isFalse();
+        var topicId = TestImage.topicId("t");
+        var moving = node.image.get().partition(topicId, 0).orElseThrow();
+        assertThat(WaitReasons.ofMove(node.image.get(), moving))
+                .isEqualTo("a scrub that leaves no damage on one of nodes 2, 1");
+        node.image.apply(
+                MetadataCommand.unfenced(new AlterReassignments(List.of(RepairWaits.scrubbed(topicId, moving)))));
 
         ReassignmentResult again = move(2, 1);
 

@@ -5,6 +5,7 @@ import io.grpc.stub.StreamObserver;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.controller.DialResult;
 import io.varve.metadata.controller.ReplicaAnswer;
+import io.varve.metadata.controller.ScrubProgress;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.image.ReplicaReport;
 import io.varve.metadata.runtime.NodeProbe;
@@ -14,8 +15,11 @@ import io.varve.node.peer.PeerChannels.Use;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.DescribeReplicaRequest;
 import io.varve.proto.internal.v1.DescribeReplicaResponse;
+import io.varve.proto.internal.v1.RepairServiceGrpc;
 import io.varve.proto.internal.v1.ReplicaContent;
 import io.varve.proto.internal.v1.ReplicaServiceGrpc;
+import io.varve.proto.internal.v1.ScrubReplicaRequest;
+import io.varve.proto.internal.v1.ScrubReplicaResponse;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -39,6 +43,7 @@ public final class NodeDialler implements NodeProbe {
     private static final int CONNECT_MILLIS = 1000;
     private static final int RESET_WAIT_MILLIS = 50;
     private static final long REPORT_SECONDS = 1;
+    private static final long SCRUB_SECONDS = 30;
 
     private final int self;
     private final PeerChannels channels;
@@ -161,6 +166,41 @@ public final class NodeDialler implements NodeProbe {
                     }
                 });
         return report;
+    }
+
+    @Override
+    public CompletableFuture<Optional<ScrubProgress>> scrub(BrokerRef broker, ReplicaId replica, long offset) {
+        var channel = channels.channel(broker.nodeId(), Use.CALLS);
+        if (channel.isEmpty()) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        ScrubReplicaRequest request = ScrubReplicaRequest.newBuilder()
+                .setTopicId(Uuids.toBytes(replica.topicId()))
+                .setPartition(replica.partition())
+                .setOffset(offset)
+                .build();
+        CompletableFuture<Optional<ScrubProgress>> progress = new CompletableFuture<>();
+        RepairServiceGrpc.newStub(channel.get())
+                .withDeadlineAfter(SCRUB_SECONDS, TimeUnit.SECONDS)
+                .scrubReplica(request, new StreamObserver<>() {
+                    @Override
+                    public void onNext(ScrubReplicaResponse response) {
+                        boolean hasHoles = response.getDamaged() > 0 || response.getHoles() > 0;
+                        progress.complete(Optional.of(
+                                new ScrubProgress(response.getNextOffset(), response.getFinished(), hasHoles)));
+                    }
+
+                    @Override
+                    public void onError(Throwable why) {
+                        progress.complete(Optional.empty());
+                    }
+
+                    @Override
+                    public void onCompleted() {
+                        progress.complete(Optional.empty());
+                    }
+                });
+        return progress;
     }
 
     private static ReplicaAnswer answer(DescribeReplicaResponse response) {

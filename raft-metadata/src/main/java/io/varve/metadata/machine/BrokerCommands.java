@@ -61,7 +61,7 @@ final class BrokerCommands {
             return new BrokerRegistered(old.get().epoch());
         }
         var registered = supersede(draft, c, old);
-        if (!c.clean() && draft.image().featureLevel() >= FeatureRange.FULL_DISKS) {
+        if (!c.clean() && draft.image().featureLevel() >= FeatureRange.REPAIR) {
             draft.eachReplica(c.nodeId(), (id, p) -> IsrTransitions.doubt(p, c.nodeId()));
         }
         return registered;

@@ -33,6 +33,7 @@ import java.util.UUID;
  * <pre>
  * settled -> moving    the partition has the original and the target replicas; new ones catch up like any follower
  * moving  -> settled   all new replicas and enough target replicas are in the ISR: the others leave in the same entry
+ * moving  -> settled   without new replicas, the controller must also report that a target replica has been scrubbed (H10)
  * moving  -> settled   cancelled: the new replicas leave
  * moving  -> moving    new target: the replicas that only the previous target added leave
  * </pre>
@@ -69,6 +70,12 @@ final class MoveCommands {
             Draft draft, TopicImage topic, PartitionImage p, PartitionToMove one, HealingGuard guard) {
         if (one.kind() == MoveKind.PIN || one.kind() == MoveKind.UNPIN) {
             setPin(draft, topic, p, one.kind() == MoveKind.PIN);
+            return Optional.empty();
+        }
+        if (RepairWaits.reportsScrub(draft.image(), one)) {
+            if (one.partitionEpoch() == p.partitionEpoch()) { // Otherwise the controller reports it again.
+                completed(draft, topic, p).ifPresent(next -> emit(draft, topic.id(), next));
+            }
             return Optional.empty();
         }
         var forbidden =
@@ -170,6 +177,7 @@ final class MoveCommands {
                 draft.image()
                         .topic(changed.topicId())
                         .ifPresent(topic -> topic.partition(number)
+                                .filter(now -> !RepairWaits.needsScrub(draft.image(), now))
                                 .flatMap(now -> completed(draft, topic, now))
                                 .ifPresent(next -> emit(draft, topic.id(), next)));
             }

@@ -19,17 +19,21 @@ import io.varve.metadata.controller.ControllerCore;
 import io.varve.metadata.controller.ControllerSettings;
 import io.varve.metadata.controller.DialResult;
 import io.varve.metadata.controller.HeartbeatAnswer;
+import io.varve.metadata.controller.RemovalScrubs;
 import io.varve.metadata.controller.ReplicaAnswer;
+import io.varve.metadata.controller.ScrubProgress;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.progress.Backlog;
 import io.varve.metadata.progress.Findings;
 import io.varve.proto.v1.ErrorReason;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -61,6 +65,7 @@ public final class ControllerLoop implements AutoCloseable {
     private volatile Map<Integer, Long> markLeftMillis = Map.of(); // volatile: written by the loop, read by diagnostics
     private LongSupplier lagNanos = () -> 0; // confined to the loop
     private @Nullable Healing healing; // confined to the loop
+    private @Nullable RemovalScrubs scrubs; // confined to the loop
 
     private ControllerLoop(
             Loop.Factory loops,
@@ -111,6 +116,18 @@ public final class ControllerLoop implements AutoCloseable {
         markLeftMillis = core.markLeftMillis(loop.nowNanos());
         if (healing != null) {
             healing.tick();
+        }
+        tickScrubs(core.activeTerm());
+    }
+
+    private void tickScrubs(long term) {
+        if (scrubs != null && scrubs.term() != term) {
+            scrubs.stop();
+            scrubs = null;
+        }
+        if (term != 0) {
+            scrubs = scrubs == null ? new RemovalScrubs(new Nodes(), term) : scrubs;
+            scrubs.tick(quorum.image(), loop.nowNanos());
         }
     }
 
@@ -325,7 +342,19 @@ public final class ControllerLoop implements AutoCloseable {
     }
 
     /** Connects the core to the other nodes. */
-    private final class Nodes implements BrokerPort {
+    private final class Nodes implements BrokerPort, RemovalScrubs.Port {
+
+        @Override
+        public void scrub(BrokerRef broker, ReplicaId replica, long offset, Consumer<Optional<ScrubProgress>> result) {
+            var unused = nodes.scrub(broker, replica, offset)
+                    .exceptionally(e -> Optional.empty())
+                    .thenAccept(progress -> loop.post(() -> result.accept(progress)));
+        }
+
+        @Override
+        public void submit(MetadataCommand command, Completion completion) {
+            loop.post(() -> core.execute(command, completion));
+        }
 
         @Override
         public void dial(BrokerRef broker) {

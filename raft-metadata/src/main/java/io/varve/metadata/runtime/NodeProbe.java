@@ -4,7 +4,9 @@ package io.varve.metadata.runtime;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.controller.DialResult;
 import io.varve.metadata.controller.ReplicaAnswer;
+import io.varve.metadata.controller.ScrubProgress;
 import io.varve.metadata.image.ReplicaId;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -31,4 +33,12 @@ public interface NodeProbe {
 
     /** Asks this registration of the node for the state of one of its replicas. */
     CompletableFuture<ReplicaAnswer> report(BrokerRef broker, ReplicaId replica);
+
+    /**
+     * Asks the node to verify the next part of a replica's log (H10). The result is empty if the node does not respond, or cannot use the log.
+     * The default reports an intact log, so a probe of real nodes must override it.
+     */
+    default CompletableFuture<Optional<ScrubProgress>> scrub(BrokerRef broker, ReplicaId replica, long offset) {
+        return CompletableFuture.completedFuture(Optional.of(new ScrubProgress(offset, true, false)));
+    }
 }

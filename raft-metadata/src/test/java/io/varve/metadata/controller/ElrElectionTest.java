@@ -29,7 +29,7 @@ class ElrElectionTest extends ControllerOverLog {
         world.create("t", List.of(2, 3, 4), Map.of("unclean.recovery", "manual"));
         world.fence(4);
         world.fence(2, 3);
-        image = world.atLevel(FeatureRange.FULL_DISKS).image();
+        image = world.atLevel(FeatureRange.REPAIR).image();
     }
 
     @Test
@@ -134,7 +134,7 @@ class ElrElectionTest extends ControllerOverLog {
 
     @Test
     void shouldElectAtOnceBelowTheFeatureLevel() {
-        world.atLevel(FeatureRange.FULL_DISKS - 1);
+        world.atLevel(FeatureRange.REPAIR - 1);
         restart(2, false);
         assertThat(partition().leader()).isEqualTo(2);
     }

@@ -74,9 +74,9 @@ class TornTailElectionTest {
             powerOn(node);
             cluster.run(5_000);
         }
-        new SimOperator(world.newClient(), nodes, world.operatorView()).raiseFeatureLevel(FeatureRange.FULL_DISKS);
+        new SimOperator(world.newClient(), nodes, world.operatorView()).raiseFeatureLevel(FeatureRange.REPAIR);
         cluster.run(2_000);
-        assertThat(world.log().committed().featureLevel()).isEqualTo(FeatureRange.FULL_DISKS);
+        assertThat(world.log().committed().featureLevel()).isEqualTo(FeatureRange.REPAIR);
     }
 
     private void powerOff(int node) {
