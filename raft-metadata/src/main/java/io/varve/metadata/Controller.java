@@ -294,6 +294,10 @@ public final class Controller {
         return execute(MetadataCommand.unfenced(notices)).thenApply(r -> null);
     }
 
+    public CompletableFuture<Void> abandon(CommandBody.AbandonRange range) {
+        return execute(MetadataCommand.unfenced(range)).thenApply(r -> null);
+    }
+
     /** Starts, changes or cancels reassignments. Completes with the resulting state of each partition, in request order. */
     public CompletableFuture<List<PartitionResult>> alterReassignments(AlterReassignments moves) {
         return execute(MetadataCommand.unfenced(moves)).thenApply(Controller::partitions);

@@ -9,6 +9,8 @@ import io.varve.metadata.command.CommandBody.AcknowledgedLoss;
 import io.varve.metadata.image.DataLoss;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
+import io.varve.proto.v1.AcceptLossRequest;
+import io.varve.proto.v1.AcceptLossResponse;
 import io.varve.proto.v1.AcknowledgeDataLossRequest;
 import io.varve.proto.v1.AcknowledgeDataLossResponse;
 import io.varve.proto.v1.DataLossNotice;
@@ -28,7 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Runs unclean elections on request, and manages their data-loss notices. {@link AdminOperations} states the contract. */
+/** Runs unclean elections and abandons lost offsets on request, and manages their data-loss notices. {@link AdminOperations} states the contract. */
 public final class RecoveryAdmin {
     /** The most notices in one response. */
     private static final int MAX_NOTICES = 10_000;
@@ -58,6 +60,12 @@ public final class RecoveryAdmin {
                 .thenApply(results -> RecoverPartitionsResponse.newBuilder()
                         .addAllResults(results)
                         .build());
+    }
+
+    public CompletableFuture<AcceptLossResponse> acceptLoss(Caller caller, AcceptLossRequest request) {
+        caller.authorize(request);
+        var loss = new LossAcceptance(context.image().get(), context.peers(), request);
+        return Futures.withBrokerErrors(loss.run(context.controllerFor(caller)::abandon));
     }
 
     /** Recovers as many partitions as an {@link ItemBatch} takes. An empty list means the partitions that have no leader. */
@@ -164,6 +172,7 @@ public final class RecoveryAdmin {
                 .setFirstOffsetAtRisk(notice.loss().firstOffsetAtRisk())
                 .setLogEndOffset(notice.loss().logEndOffset())
                 .setKnownLostRecords(notice.loss().knownLostRecords())
+                .setAbandonedOffsets(notice.abandonedOffsets())
                 .setLostAllReplicas(notice.lostAllReplicas(image, topic))
                 .build();
     }

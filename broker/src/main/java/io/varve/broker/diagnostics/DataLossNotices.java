@@ -13,7 +13,7 @@ import java.util.Locale;
 import java.util.OptionalInt;
 import java.util.stream.Stream;
 
-/** Reports the unclean elections that no operator has acknowledged. */
+/** Reports the unclean elections and abandoned ranges that no operator has acknowledged. */
 final class DataLossNotices {
     private static final String REASON = "DATA_LOSS";
 
@@ -90,10 +90,24 @@ final class DataLossNotices {
                 ? " (offsets %d to %d)"
                         .formatted(loss.logEndOffset(), loss.logEndOffset() + loss.knownLostRecords() - 1)
                 : "";
+        if (loss.knownLostRecords() > 0) {
+            message += certain(loss.knownLostRecords()) + offsets;
+        }
+        if (notice.abandonedOffsets() > 0) { // H13
+            String abandoned = String.format(
+                    Locale.ROOT,
+                    "%s lost %,d %s without an intact copy, which an operator abandoned",
+                    name,
+                    notice.abandonedOffsets(),
+                    notice.abandonedOffsets() == 1 ? "offset" : "offsets");
+            message = notice.elections() == 0
+                    ? abandoned + "; the first is " + loss.firstOffsetAtRisk()
+                    : message + "; " + abandoned;
+        }
         return HealthCheck.problem(
                 REASON,
                 "topic=" + topic.name(),
-                loss.knownLostRecords() == 0 ? message : message + certain(loss.knownLostRecords()) + offsets,
+                message,
                 age(notice.timeMillis(), nowMillis),
                 1,
                 "check the topic's producers and consumer groups, then run `varve cluster acknowledge " + name + "`");
@@ -102,6 +116,7 @@ final class DataLossNotices {
     private static ClusterProblem summary(List<Entry> rest, long nowMillis) {
         long lost = rest.stream().mapToLong(Entry::knownLostRecords).sum();
         long emptied = rest.stream().filter(Entry::lostAllReplicas).count();
+        boolean anyAbandoned = rest.stream().anyMatch(entry -> entry.notice().abandonedOffsets() > 0);
         long latest = rest.stream()
                 .mapToLong(entry -> entry.notice().timeMillis())
                 .max()
@@ -109,7 +124,8 @@ final class DataLossNotices {
         return HealthCheck.problem(
                 REASON,
                 "",
-                rest.size() + " more partitions had unclean elections: acknowledged records may be lost"
+                rest.size() + " more partitions had unclean elections" + (anyAbandoned ? " or abandoned offsets" : "")
+                        + ": acknowledged records may be lost"
                         + (lost == 0 ? "" : certain(lost))
                         + (emptied == 0 ? "" : "; " + emptied + " of them lost the disks of all replicas"),
                 age(latest, nowMillis),

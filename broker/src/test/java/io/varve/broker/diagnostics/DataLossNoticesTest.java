@@ -38,6 +38,18 @@ class DataLossNoticesTest {
     }
 
     @Test
+    void shouldNameAbandonedOffsetsWithoutClaimingAnElection() { // H13
+        var notice = new DataLoss(0, 1000, 0, 0, 0, new LossEstimate(50, 100, 0), 50);
+        image.partition("orders", 1, List.of(1), List.of(1))
+                .plus(new DataLossRecord(TestImage.topicId("orders"), notice));
+
+        assertThat(DataLossNotices.of(image.get(), 3000))
+                .extracting(ClusterProblem::getMessage)
+                .containsExactly(
+                        "orders/0 lost 50 offsets without an intact copy, which an operator abandoned; the first is 50");
+    }
+
+    @Test
     void shouldListTheLargestLossesAndSummarizeTheRest() {
         for (int partition = 0; partition < 2000; partition++) {
             add(partition, 1, new LossEstimate(5, 5, partition == 1500 ? 9 : 0));

@@ -14,6 +14,7 @@ import picocli.CommandLine.Command;
             TransferLeader.class,
             ElectPreferred.class,
             PartitionMove.class,
-            PartitionRecover.class
+            PartitionRecover.class,
+            PartitionAcceptLoss.class
         })
 public final class PartitionCommand extends ParentCommand {}

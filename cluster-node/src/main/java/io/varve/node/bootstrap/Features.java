@@ -7,6 +7,7 @@ import io.varve.node.feature.Feature;
 import io.varve.node.feature.FeatureContext;
 import io.varve.node.feature.batchlimit.BatchLimitFeature;
 import io.varve.node.feature.groups.GroupsFeature;
+import io.varve.node.feature.loss.LossFeature;
 import io.varve.node.feature.mirror.MirrorConfig;
 import io.varve.node.feature.mirror.MirrorFeature;
 import io.varve.node.feature.mqtt.MqttFeature;
@@ -62,6 +63,8 @@ public final class Features {
                         Stream.of(
                                 new BatchLimitFeature(node),
                                 repair,
+                                new LossFeature(
+                                        node, (log, fillers) -> repair.repair().fill(log, fillers)),
                                 new StateFeature(node),
                                 groups,
                                 transactions,

@@ -42,7 +42,7 @@ class StoredStateCoverageTest {
                     "ControllerRecord FeatureRecord BrokerRecord BrokerRemovedRecord RequestRecord"),
             Map.entry(
                     "It describes this cluster's replicas.",
-                    "PartitionRecord UncleanElectionRecord DataLossRecord DataLossRemovedRecord mqtt:positions"),
+                    "PartitionRecord UncleanElectionRecord DataLossRecord DataLossRemovedRecord AbandonedRangeRecord mqtt:positions"),
             Map.entry("A copy never deletes a topic (X14).", "TopicRemovedRecord"),
             Map.entry(
                     "Producers begin again, and open transactions are aborted.",

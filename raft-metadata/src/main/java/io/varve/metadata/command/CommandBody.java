@@ -6,6 +6,7 @@ import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.access.ScramMechanism;
 import io.varve.metadata.access.SecretBytes;
 import io.varve.metadata.access.Verifier;
+import io.varve.metadata.image.AbandonedRange;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.Endpoint;
 import io.varve.metadata.image.EntityType;
@@ -199,6 +200,9 @@ public sealed interface CommandBody {
             this(candidate, partitionEpoch, List.of());
         }
     }
+
+    /** An operator gives up offsets of which no reachable replica has a copy (H13). */
+    record AbandonRange(AbandonedRange range) implements CommandBody {}
 
     /** An operator has seen these data-loss notices. */
     record AcknowledgeDataLoss(List<AcknowledgedLoss> notices) implements CommandBody {

@@ -4,6 +4,7 @@ package io.varve.metadata.command;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
+import io.varve.metadata.command.CommandBody.AbandonRange;
 import io.varve.metadata.command.CommandBody.AcknowledgeDataLoss;
 import io.varve.metadata.command.CommandBody.AcknowledgedLoss;
 import io.varve.metadata.command.CommandBody.AlterPartition;
@@ -15,6 +16,7 @@ import io.varve.metadata.command.CommandBody.PartitionToElect;
 import io.varve.metadata.command.CommandBody.PartitionToMove;
 import io.varve.metadata.command.CommandBody.ResignLeadership;
 import io.varve.metadata.command.CommandBody.UncleanChoice;
+import io.varve.metadata.image.AbandonedRange;
 import io.varve.metadata.image.RecordCodec;
 import io.varve.proto.Uuids;
 import io.varve.proto.metadata.v1.CommandType;
@@ -103,6 +105,15 @@ public final class PartitionPayloads {
                             .map(n -> new AcknowledgedLoss(
                                     Uuids.fromBytes(n.getTopicId()), n.getPartition(), n.getLeaderEpoch()))
                             .toList()));
+
+    public static final BodyCodec<AbandonRange> ABANDON_RANGE = new BodyCodec<>(
+            CommandType.COMMAND_TYPE_ABANDON_RANGE,
+            AbandonRange.class,
+            c -> io.varve.proto.metadata.v1.AbandonRange.newBuilder()
+                    .setRange(c.range().toProto())
+                    .build(),
+            payload -> new AbandonRange(AbandonedRange.of(
+                    io.varve.proto.metadata.v1.AbandonRange.parseFrom(payload).getRange())));
 
     public static final BodyCodec<AlterReassignments> ALTER_REASSIGNMENTS = new BodyCodec<>(
             CommandType.COMMAND_TYPE_ALTER_REASSIGNMENTS,

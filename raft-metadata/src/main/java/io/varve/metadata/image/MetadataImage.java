@@ -2,6 +2,7 @@
 package io.varve.metadata.image;
 
 import io.varve.metadata.access.SecurityImage;
+import io.varve.metadata.image.MetadataRecord.AbandonedRangeRecord;
 import io.varve.metadata.image.MetadataRecord.AccessModeRecord;
 import io.varve.metadata.image.MetadataRecord.BrokerRecord;
 import io.varve.metadata.image.MetadataRecord.BrokerRemovedRecord;
@@ -237,6 +238,8 @@ public record MetadataImage(
             } else if (r instanceof DataLossRemovedRecord d) {
                 topics = topics.plus(topicOfPartition(d.partition().topicId())
                         .minusDataLoss(d.partition().partition()));
+            } else if (r instanceof AbandonedRangeRecord a) {
+                topics = topics.plus(topicOfPartition(a.range().topicId()).plus(a.range()));
             } else if (r instanceof FeatureRecord f) {
                 featureLevel = f.level();
             } else if (r instanceof OfSecurity fact) {

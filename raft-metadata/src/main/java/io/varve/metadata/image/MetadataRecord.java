@@ -81,6 +81,9 @@ public sealed interface MetadataRecord {
     /** An operator has acknowledged the data-loss notice of this partition. */
     record DataLossRemovedRecord(ReplicaId partition) implements MetadataRecord {}
 
+    /** Adds a range to those of its partition, which drops its oldest if it has too many. */
+    record AbandonedRangeRecord(AbandonedRange range) implements MetadataRecord {}
+
     /** Replaces all configs of a group. A group without configs is removed. */
     record GroupConfigRecord(String group, GroupConfig config) implements MetadataRecord {}
 

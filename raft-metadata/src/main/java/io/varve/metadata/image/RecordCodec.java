@@ -3,6 +3,7 @@ package io.varve.metadata.image;
 
 import com.google.protobuf.ByteString;
 import io.varve.metadata.image.BrokerImage.Duty;
+import io.varve.metadata.image.MetadataRecord.AbandonedRangeRecord;
 import io.varve.metadata.image.MetadataRecord.BrokerRecord;
 import io.varve.metadata.image.MetadataRecord.BrokerRemovedRecord;
 import io.varve.metadata.image.MetadataRecord.ControllerRecord;
@@ -88,6 +89,8 @@ public final class RecordCodec {
             out.setDataLoss(dataLoss(d.topicId(), d.notice()));
         } else if (r instanceof DataLossRemovedRecord d) {
             out.setDataLossRemoved(replica(d.partition()));
+        } else if (r instanceof AbandonedRangeRecord a) {
+            out.setAbandonedRange(a.range().toProto());
         } else if (r instanceof GroupConfigRecord g) {
             out.setGroupConfig(io.varve.proto.metadata.v1.GroupConfigRecord.newBuilder()
                     .setGroup(g.group())
@@ -146,6 +149,7 @@ public final class RecordCodec {
             }
             case DATA_LOSS -> dataLoss(in.getDataLoss());
             case DATA_LOSS_REMOVED -> new DataLossRemovedRecord(replica(in.getDataLossRemoved()));
+            case ABANDONED_RANGE -> new AbandonedRangeRecord(AbandonedRange.of(in.getAbandonedRange()));
             case GROUP_CONFIG ->
                 new GroupConfigRecord(
                         in.getGroupConfig().getGroup(),
@@ -348,6 +352,7 @@ public final class RecordCodec {
                 .setFirstOffsetAtRisk(d.loss().firstOffsetAtRisk())
                 .setLogEndOffset(d.loss().logEndOffset())
                 .setKnownLostRecords(d.loss().knownLostRecords())
+                .setAbandonedOffsets(d.abandonedOffsets())
                 .build();
     }
 
@@ -356,7 +361,13 @@ public final class RecordCodec {
         return new DataLossRecord(
                 Uuids.fromBytes(d.getTopicId()),
                 new DataLoss(
-                        d.getPartition(), d.getTimeMs(), d.getLeader(), d.getLeaderEpoch(), d.getElections(), loss));
+                        d.getPartition(),
+                        d.getTimeMs(),
+                        d.getLeader(),
+                        d.getLeaderEpoch(),
+                        d.getElections(),
+                        loss,
+                        d.getAbandonedOffsets()));
     }
 
     private static Move move(PartitionMove m) {

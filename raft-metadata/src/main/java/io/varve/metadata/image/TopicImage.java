@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.image;
 
+import io.varve.metadata.image.MetadataRecord.AbandonedRangeRecord;
 import io.varve.metadata.image.MetadataRecord.DataLossRecord;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
 import io.varve.metadata.image.MetadataRecord.TopicModeRecord;
@@ -26,6 +27,7 @@ import org.pcollections.TreePVector;
  *
  * @param configs only those that were set
  * @param dataLoss the unacknowledged data-loss notices, by partition
+ * @param abandoned the abandoned ranges by partition, oldest first (H13)
  * @param remote empty unless a restore created the topic, or its tiering was switched on or off
  */
 public record TopicImage(
@@ -35,6 +37,7 @@ public record TopicImage(
         Durability durability,
         PVector<PartitionImage> partitions,
         PSortedMap<Integer, DataLoss> dataLoss,
+        PSortedMap<Integer, PVector<AbandonedRange>> abandoned,
         TopicMode mode,
         Optional<TopicRemoteRecord> remote) {
 
@@ -51,12 +54,18 @@ public record TopicImage(
                 durability,
                 TreePVector.empty(),
                 TreePMap.empty(),
+                TreePMap.empty(),
                 TopicMode.WRITABLE,
                 Optional.empty());
     }
 
     public Optional<PartitionImage> partition(int number) {
         return number >= 0 && number < partitions.size() ? Optional.of(partitions.get(number)) : Optional.empty();
+    }
+
+    /** Returns the abandoned ranges of a partition, oldest first. */
+    public PVector<AbandonedRange> abandoned(int partition) {
+        return abandoned.getOrDefault(partition, TreePVector.empty());
     }
 
     /** Returns the replica count of the first partition, or its target count during a reassignment. */
@@ -123,23 +132,28 @@ public record TopicImage(
         remote.ifPresent(records::add);
         partitions.forEach(p -> records.add(new PartitionRecord(id, p)));
         dataLoss.values().forEach(notice -> records.add(new DataLossRecord(id, notice)));
+        abandoned.values().forEach(ranges -> ranges.forEach(range -> records.add(new AbandonedRangeRecord(range))));
         return records;
     }
 
     int recordCount() {
-        return (mode.isWritable() ? 1 : 2) + (remote.isEmpty() ? 0 : 1) + partitions.size() + dataLoss.size();
+        return (mode.isWritable() ? 1 : 2)
+                + (remote.isEmpty() ? 0 : 1)
+                + partitions.size()
+                + dataLoss.size()
+                + abandoned.values().stream().mapToInt(List::size).sum();
     }
 
     TopicImage describedBy(TopicRecord r) {
-        return new TopicImage(id, r.name(), r.configs(), r.durability(), partitions, dataLoss, mode, remote);
+        return new TopicImage(id, r.name(), r.configs(), r.durability(), partitions, dataLoss, abandoned, mode, remote);
     }
 
     TopicImage with(TopicMode next) {
-        return new TopicImage(id, name, configs, durability, partitions, dataLoss, next, remote);
+        return new TopicImage(id, name, configs, durability, partitions, dataLoss, abandoned, next, remote);
     }
 
     TopicImage with(TopicRemoteRecord next) {
-        return new TopicImage(id, name, configs, durability, partitions, dataLoss, mode, Optional.of(next));
+        return new TopicImage(id, name, configs, durability, partitions, dataLoss, abandoned, mode, Optional.of(next));
     }
 
     TopicImage plus(PartitionImage p) {
@@ -148,15 +162,31 @@ public record TopicImage(
                     "topic " + name + ": partition " + p.partition() + " cannot follow the first " + partitions.size());
         }
         var next = p.partition() == partitions.size() ? partitions.plus(p) : partitions.with(p.partition(), p);
-        return new TopicImage(id, name, configs, durability, next, dataLoss, mode, remote);
+        return new TopicImage(id, name, configs, durability, next, dataLoss, abandoned, mode, remote);
     }
 
     TopicImage plus(DataLoss notice) {
         return new TopicImage(
-                id, name, configs, durability, partitions, dataLoss.plus(notice.partition(), notice), mode, remote);
+                id,
+                name,
+                configs,
+                durability,
+                partitions,
+                dataLoss.plus(notice.partition(), notice),
+                abandoned,
+                mode,
+                remote);
+    }
+
+    TopicImage plus(AbandonedRange range) {
+        var before = abandoned(range.partition());
+        var kept = before.size() < AbandonedRange.PER_PARTITION_MAX ? before : before.minus(0);
+        var next = abandoned.plus(range.partition(), kept.plus(range));
+        return new TopicImage(id, name, configs, durability, partitions, dataLoss, next, mode, remote);
     }
 
     TopicImage minusDataLoss(int partition) {
-        return new TopicImage(id, name, configs, durability, partitions, dataLoss.minus(partition), mode, remote);
+        return new TopicImage(
+                id, name, configs, durability, partitions, dataLoss.minus(partition), abandoned, mode, remote);
     }
 }

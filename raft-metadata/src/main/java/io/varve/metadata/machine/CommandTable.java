@@ -31,6 +31,7 @@ import io.varve.metadata.command.SecurityPayloads;
 import io.varve.metadata.command.TieringPayloads;
 import io.varve.metadata.command.TopicPayloads;
 import io.varve.metadata.image.CommandResult;
+import io.varve.metadata.image.FeatureRange;
 import io.varve.proto.metadata.v1.CommandType;
 import java.util.List;
 import java.util.Map;
@@ -96,6 +97,7 @@ public final class CommandTable {
                     level(DATA_LOSS_NOTICES),
                     anyNode(),
                     DataLossCommands::acknowledge),
+            row(PartitionPayloads.ABANDON_RANGE, level(FeatureRange.REPAIR), anyNode(), DataLossCommands::abandon),
             row(PartitionPayloads.ALTER_REASSIGNMENTS, FeatureLevels::neededBy, anyNode(), MoveCommands::alter),
             // Users, ACLs, quotas and certificates
             row(SecurityPayloads.SET_ACCESS_MODE, level(ACCESS), anyNode(), SecurityCommands::setMode),

@@ -13,6 +13,7 @@ import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandBody.MoveKind;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.command.MirrorCommand;
+import io.varve.metadata.image.AbandonedRange;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.EntityType;
 import io.varve.metadata.image.LinkSpec;
@@ -101,7 +102,9 @@ class CommandTableTest {
                                 false,
                                 true,
                                 true)),
-                new MirrorCommand.StoreCopied(new CopiedRecord("east", "access", List.of(1L), List.of(-2L), 3), 4));
+                new MirrorCommand.StoreCopied(new CopiedRecord("east", "access", List.of(1L), List.of(-2L), 3), 4),
+                new CommandBody.AbandonRange(new AbandonedRange(
+                        TOPIC, 1, 10, 20, 2, List.of(new AbandonedRange.Marker(7, (short) 3, true, -1)))));
     }
 
     @Test

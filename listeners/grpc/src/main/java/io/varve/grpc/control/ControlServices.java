@@ -135,6 +135,7 @@ public final class ControlServices implements AutoCloseable {
         return new ServiceBinder(RecoveryServiceGrpc.getServiceDescriptor(), replies)
                 .async(RecoveryServiceGrpc.getPlanRecoveryMethod(), recovery::planRecovery)
                 .async(RecoveryServiceGrpc.getRecoverPartitionsMethod(), recovery::recoverPartitions)
+                .async(RecoveryServiceGrpc.getAcceptLossMethod(), recovery::acceptLoss)
                 .sync(RecoveryServiceGrpc.getListDataLossMethod(), recovery::listDataLoss)
                 .async(RecoveryServiceGrpc.getAcknowledgeDataLossMethod(), recovery::acknowledgeDataLoss);
     }

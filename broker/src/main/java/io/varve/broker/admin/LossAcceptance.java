@@ -1,0 +1,260 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.broker.admin;
+
+import static io.varve.proto.v1.LostTransactionOutcome.LOST_TRANSACTION_OUTCOME_COMMIT;
+import static io.varve.proto.v1.LostTransactionOutcome.LOST_TRANSACTION_OUTCOME_CONTINUE;
+import static io.varve.proto.v1.LostTransactionOutcome.LOST_TRANSACTION_OUTCOME_UNSPECIFIED;
+
+import com.google.protobuf.Message;
+import io.varve.broker.error.BrokerException;
+import io.varve.broker.peer.PeerCalls;
+import io.varve.metadata.command.CommandBody.AbandonRange;
+import io.varve.metadata.image.AbandonedRange;
+import io.varve.metadata.image.AbandonedRange.Marker;
+import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.machine.FeatureLevels;
+import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.proto.Uuids;
+import io.varve.proto.internal.v1.DescribeHolesRequest;
+import io.varve.proto.internal.v1.DescribeHolesResponse;
+import io.varve.proto.internal.v1.InspectRangeRequest;
+import io.varve.proto.internal.v1.InspectRangeResponse;
+import io.varve.proto.internal.v1.ReplicaHole;
+import io.varve.proto.v1.AcceptLossRequest;
+import io.varve.proto.v1.AcceptLossResponse;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.LostRange;
+import io.varve.proto.v1.LostTransaction;
+import io.varve.proto.v1.LostTransactionOutcome;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.Function;
+
+/**
+ * Serves one request to abandon offsets (H13). It asks the replicas themselves, so it needs no leader. It handles only the first range without a
+ * copy, because the transactions that are open at a later one depend on this one's markers. <i>Its steps run one after another.</i>
+ */
+public final class LossAcceptance {
+    private static final Duration LIST_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(50);
+    private static final int FURTHER_RANGES_MAX = 100;
+
+    private final PeerCalls peers;
+    private final AcceptLossRequest request;
+    private final TopicImage topic;
+    private final String name;
+    private final Set<Integer> unreachable = new ConcurrentSkipListSet<>();
+    private final AcceptLossResponse.Builder response = AcceptLossResponse.newBuilder();
+    /** The ranges for which some replica has found no copy, by base offset. */
+    private final TreeMap<Long, LostRange> candidates = new TreeMap<>();
+
+    /** @throws BrokerException if the partition does not exist, or the feature level is too low */
+    public LossAcceptance(MetadataImage image, PeerCalls peers, AcceptLossRequest request) {
+        this.peers = peers;
+        this.request = request;
+        this.topic = AdminErrors.requirePartition(image, request.getTopic(), request.getPartition());
+        this.name = topic.name() + "/" + request.getPartition();
+        FeatureLevels.below(image, FeatureRange.REPAIR).ifPresent(refusal -> {
+            throw new BrokerException(AdminErrors.of(refusal));
+        });
+    }
+
+    /** Previews the loss and, if the request names the range, submits the command. */
+    public CompletableFuture<AcceptLossResponse> run(Function<AbandonRange, CompletableFuture<?>> submit) {
+        var list = DescribeHolesRequest.newBuilder().setTopicId(Uuids.toBytes(topic.id()));
+        return ask(list.build(), DescribeHolesResponse.class, LIST_TIMEOUT)
+                .thenCompose(answers -> {
+                    answers.forEach(answer -> answer.getHolesList().forEach(this::note));
+                    return inspectFirst();
+                })
+                .thenCompose(done -> {
+                    AcceptLossResponse preview = response.addAllUnreachableNodes(unreachable)
+                            .addAllFurtherRanges(candidates.values().stream()
+                                    .limit(FURTHER_RANGES_MAX)
+                                    .toList())
+                            .setCompacted(TopicConfigCatalog.isCompacted(topic))
+                            .build();
+                    return request.hasRange()
+                            ? submit.apply(command(preview)).thenApply(applied -> preview)
+                            : CompletableFuture.completedFuture(preview);
+                });
+    }
+
+    private void note(ReplicaHole hole) {
+        if (hole.getPartition() != request.getPartition()) {
+            return;
+        }
+        long base = hole.getBaseOffset();
+        long end = hole.getLostEndOffset();
+        for (AbandonedRange earlier : topic.abandoned(hole.getPartition())) {
+            if (earlier.leaderEpoch() == hole.getLeaderEpoch() && earlier.overlaps(base, end)) {
+                end = earlier.baseOffset();
+            }
+        }
+        if (end <= base) {
+            response.setPendingHoles(response.getPendingHoles() + 1);
+            return;
+        }
+        var range = LostRange.newBuilder().setBaseOffset(base).setEndOffset(end).setLeaderEpoch(hole.getLeaderEpoch());
+        candidates.merge(base, range.build(), (a, b) -> a.getEndOffset() <= b.getEndOffset() ? a : b);
+    }
+
+    /** Inspects the first candidate, together with those that adjoin it. */
+    private CompletableFuture<Void> inspectFirst() {
+        if (candidates.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        LostRange.Builder range = candidates.firstEntry().getValue().toBuilder();
+        for (LostRange next : candidates.values()) {
+            if (next.getBaseOffset() <= range.getEndOffset() && next.getLeaderEpoch() == range.getLeaderEpoch()) {
+                range.setEndOffset(Math.max(range.getEndOffset(), next.getEndOffset()));
+            }
+        }
+        return inspect(range.build());
+    }
+
+    /** Shrinks a range to the offsets that no reachable replica can read now, because the last repair attempt may be outdated. */
+    private CompletableFuture<Void> inspect(LostRange range) {
+        var inspect = InspectRangeRequest.newBuilder()
+                .setTopicId(Uuids.toBytes(topic.id()))
+                .setPartition(request.getPartition())
+                .setRange(range);
+        return ask(inspect.build(), InspectRangeResponse.class, INSPECT_TIMEOUT).thenCompose(answers -> {
+            long end = answers.stream()
+                    .mapToLong(InspectRangeResponse::getFirstIntactOffset)
+                    .min()
+                    .orElseThrow();
+            if (end <= range.getBaseOffset()) {
+                candidates.remove(range.getBaseOffset());
+                response.setPendingHoles(response.getPendingHoles() + 1);
+                return inspectFirst();
+            }
+            if (end < range.getEndOffset()) {
+                return inspect(range.toBuilder().setEndOffset(end).build());
+            }
+            if (answers.stream().anyMatch(InspectRangeResponse::getKnowsTransactions)) {
+                candidates.headMap(end).clear();
+                response.setRange(range)
+                        .addAllTransactions(transactions(answers).values());
+            } else { // Every replay waits at an earlier hole.
+                response.setPendingHoles(Math.max(1, response.getPendingHoles()));
+            }
+            return CompletableFuture.completedFuture(null);
+        });
+    }
+
+    /** Takes each transaction from the replica that knows most about it. */
+    private static SortedMap<Long, LostTransaction> transactions(List<InspectRangeResponse> answers) {
+        Comparator<LostTransaction> evidence = Comparator.comparing(
+                        (LostTransaction one) -> one.getKnownOutcome() != LOST_TRANSACTION_OUTCOME_UNSPECIFIED)
+                .thenComparing(one -> one.getNextMarker() != LOST_TRANSACTION_OUTCOME_UNSPECIFIED)
+                .thenComparing(LostTransaction::hasNextOffset);
+        SortedMap<Long, LostTransaction> all = new TreeMap<>();
+        answers.forEach(answer -> answer.getTransactionsList()
+                .forEach(one -> all.merge(one.getProducerId(), one, (a, b) -> evidence.compare(a, b) >= 0 ? a : b)));
+        return all;
+    }
+
+    private AbandonRange command(AcceptLossResponse preview) {
+        LostRange range = request.getRange();
+        if (!preview.hasRange() || !preview.getRange().equals(range)) {
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_INVALID_UPDATE_VERSION,
+                    "offsets %d to %d are not the first range of %s without a copy"
+                            .formatted(range.getBaseOffset(), range.getEndOffset() - 1, name),
+                    "preview the loss again; a replica with a copy may have returned");
+        }
+        Map<Long, LostTransactionOutcome> decisions = new HashMap<>();
+        request.getDecisionsList().forEach(one -> decisions.put(one.getProducerId(), one.getOutcome()));
+        List<Marker> markers = new ArrayList<>();
+        List<Long> leftOpen = new ArrayList<>();
+        for (LostTransaction one : preview.getTransactionsList()) {
+            LostTransactionOutcome outcome =
+                    outcome(one, decisions.getOrDefault(one.getProducerId(), one.getKnownOutcome()));
+            if (outcome != LOST_TRANSACTION_OUTCOME_CONTINUE) {
+                markers.add(new Marker(
+                        one.getProducerId(),
+                        (short) one.getProducerEpoch(),
+                        outcome == LOST_TRANSACTION_OUTCOME_COMMIT,
+                        one.getCoordinatorEpoch()));
+            } else if (!one.hasNextOffset() && one.getKnownOutcome() != LOST_TRANSACTION_OUTCOME_CONTINUE) {
+                leftOpen.add(one.getProducerId());
+            }
+        }
+        // Only a range that is full of markers proves that the remaining transactions did not end in it.
+        if (!leftOpen.isEmpty() && markers.size() < range.getEndOffset() - range.getBaseOffset()) {
+            throw refused(
+                    leftOpen.get(0), "has no batch after the range, and could stay open forever", "commit or abort it");
+        }
+        return new AbandonRange(new AbandonedRange(
+                topic.id(),
+                request.getPartition(),
+                range.getBaseOffset(),
+                range.getEndOffset(),
+                range.getLeaderEpoch(),
+                markers));
+    }
+
+    private LostTransactionOutcome outcome(LostTransaction one, LostTransactionOutcome decision) {
+        if (decision == LOST_TRANSACTION_OUTCOME_UNSPECIFIED || decision == LostTransactionOutcome.UNRECOGNIZED) {
+            throw refused(one.getProducerId(), "may have had its marker in the range", "give it an outcome");
+        }
+        // The next marker gives the same outcome without splitting a transaction that did continue.
+        LostTransactionOutcome outcome = decision == one.getNextMarker() ? LOST_TRANSACTION_OUTCOME_CONTINUE : decision;
+        LostTransactionOutcome known = one.getKnownOutcome();
+        // A snapshot proves a commit, but not its offset, which may be in a later hole.
+        boolean mayEndLater =
+                known == LOST_TRANSACTION_OUTCOME_COMMIT && one.getNextMarker() == LOST_TRANSACTION_OUTCOME_UNSPECIFIED;
+        if (known != LOST_TRANSACTION_OUTCOME_UNSPECIFIED
+                && known != decision
+                && known != outcome
+                && !(mayEndLater && outcome == LOST_TRANSACTION_OUTCOME_CONTINUE)) {
+            throw refused(one.getProducerId(), "is known to have another outcome", "leave out its decision");
+        }
+        return outcome;
+    }
+
+    private BrokerException refused(long producerId, String problem, String hint) {
+        return new BrokerException(
+                ErrorReason.ERROR_REASON_INVALID_REQUEST,
+                "the transaction of producer " + producerId + " in " + name + " " + problem,
+                hint);
+    }
+
+    /** Returns the answers of the replicas, and notes those that give none. It fails if none answers. */
+    private <R extends Message> CompletableFuture<List<R>> ask(Message question, Class<R> type, Duration timeout) {
+        List<CompletableFuture<R>> calls = topic.partitions().get(request.getPartition()).replicas().stream()
+                .filter(node -> !unreachable.contains(node))
+                .map(node -> peers.call(node, question, type, timeout).exceptionally(failure -> {
+                    unreachable.add(node);
+                    return null;
+                }))
+                .toList();
+        return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
+                .thenApply(all -> {
+                    List<R> answers = calls.stream()
+                            .map(CompletableFuture::join)
+                            .filter(Objects::nonNull)
+                            .toList();
+                    if (answers.isEmpty()) {
+                        throw new BrokerException(
+                                ErrorReason.ERROR_REASON_KAFKA_STORAGE_ERROR,
+                                "no replica of " + name + " has described its log",
+                                "start one of the nodes " + unreachable);
+                    }
+                    return answers;
+                });
+    }
+}
