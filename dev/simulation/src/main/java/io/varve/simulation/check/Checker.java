@@ -168,7 +168,12 @@ public final class Checker implements WorldEvents, ClientEvents {
         ReplicaMirror replica = evidence.replica(node, id);
         MirrorLog before = replica.awaitsRecovery ? replica.before : replica.log;
         // Of an older copy of the disk nobody was told what it holds.
-        MirrorLog held = before.endOffset() >= endOffset ? before : replica.partition.committed;
+        MirrorLog held = before.endOffset() >= endOffset
+                ? before
+                : replica.stopped.endOffset() >= endOffset ? replica.stopped : replica.partition.committed;
+        if (endOffset == 0 && before.size() > 0) {
+            replica.stopped = before;
+        }
         List<BatchSeen> kept = new ArrayList<>();
         for (int i = 0; i < held.countBelow(endOffset); i++) {
             kept.add(held.at(i));

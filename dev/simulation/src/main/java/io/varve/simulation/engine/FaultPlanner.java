@@ -79,8 +79,32 @@ public final class FaultPlanner {
             FaultClass.TOPIC_RECREATE,
             FaultClass.PARTITION_ADD);
 
+    private static final Set<FaultClass> NOT_WITH_DAMAGE =
+            EnumSet.of(FaultClass.DISK_SWAP, FaultClass.OLD_DISK, FaultClass.POWER_FLICKER, FaultClass.QUORUM_LOSS);
+
     /** The plan of a seed: the same for ever, as long as nobody changes this class. */
     public static FaultPlan plan(long seed, Shape shape) {
+        FaultPlan plan = usualPlan(seed, shape);
+        return shape.damage() ? withDamage(plan) : plan;
+    }
+
+    /** Adds bursts of damage, each of which aims at all replicas of one partition. Lost disks would take the copies that the damage spares. */
+    private static FaultPlan withDamage(FaultPlan plan) {
+        SimRandom random = new SimRandom(plan.seed()).stream("damage");
+        List<Fault> faults = new ArrayList<>(plan.faults());
+        faults.removeIf(fault -> NOT_WITH_DAMAGE.contains(fault.what()));
+        for (long bursts = random.between(4, 24); bursts > 0; bursts--) {
+            long at = random.between(BEGIN_NANOS, plan.shape().faultsEndNanos() - SECOND);
+            int partition = random.nextInt(1 << 30);
+            for (int node = 1; node <= plan.shape().nodes(); node++) {
+                faults.add(
+                        new Fault(at + random.nextLong(20) * MILLI, FaultClass.BIT_ROT, List.of(node), 0, partition));
+            }
+        }
+        return plan.with(faults);
+    }
+
+    private static FaultPlan usualPlan(long seed, Shape shape) {
         SimRandom random = new SimRandom(seed).stream("plan");
         if (shape.stalls()) {
             long at = random.between(STALL_NANOS, STALL_NANOS + SECOND);

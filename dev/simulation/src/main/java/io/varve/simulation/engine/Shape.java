@@ -29,6 +29,7 @@ public record Shape(
     private static final String WITH_TIERING = " tiering";
     private static final String WITH_STALLS = " stalls";
     private static final String WITH_SMALL_DISKS = " small-disks";
+    private static final String WITH_DAMAGE = " damage";
 
     /**
      * Five nodes, three voters, eight partitions; faults for half a minute, then more than the 37 s that the slowest rules need together: a connection that
@@ -48,7 +49,7 @@ public record Shape(
             0,
             20 * SECOND,
             150 * SECOND,
-            new Extras(0, false, false, true, false, false, false, false, false));
+            new Extras(0, false, false, true, false, false, false, false, false, false));
 
     /**
      * Four nodes, of which one is lost for good, and a fifth that joins. The scenario has its own topics and clients, and a run ends as soon as the
@@ -62,7 +63,7 @@ public record Shape(
             0,
             16 * SECOND,
             150 * SECOND,
-            new Extras(0, false, false, false, true, false, false, false, false));
+            new Extras(0, false, false, false, true, false, false, false, false, false));
 
     /**
      * Three nodes that mirror a model source; the plans of some seeds add a fourth. The scenario has its own topics and clients, and a run ends as
@@ -76,7 +77,7 @@ public record Shape(
             0,
             16 * SECOND,
             150 * SECOND,
-            new Extras(0, false, false, false, false, true, false, false, false));
+            new Extras(0, false, false, false, false, true, false, false, false, false));
 
     /** Three nodes with an object store, or four in some seeds. As with {@link #MIRRORING}, the scenario has its own topics and clients. */
     public static final Shape TIERING = new Shape(
@@ -87,7 +88,7 @@ public record Shape(
             0,
             16 * SECOND,
             110 * SECOND,
-            new Extras(0, false, false, false, false, false, true, false, false));
+            new Extras(0, false, false, false, false, false, true, false, false, false));
 
     /** Tiering, mirroring, queues and healing on the same topics. */
     public static final Shape COMBINED = ofScenarios(true, true, true).withQueues(true);
@@ -113,7 +114,8 @@ public record Shape(
             boolean mirroring,
             boolean tiering,
             boolean stalls,
-            boolean smallDisks) {}
+            boolean smallDisks,
+            boolean damage) {}
 
     /** Without groups, transactions and queues. */
     public Shape(
@@ -126,7 +128,7 @@ public record Shape(
                 consumers,
                 faultsEndNanos,
                 endNanos,
-                new Extras(0, false, false, false, false, false, false, false, false));
+                new Extras(0, false, false, false, false, false, false, false, false, false));
     }
 
     /**
@@ -156,13 +158,23 @@ public record Shape(
                 0,
                 faultsEndNanos,
                 faultsEndNanos + (mqtt ? 130 : 60) * SECOND,
-                new Extras(variant == 0 ? 2 : 0, variant == 4, variant == 8, mqtt, false, false, false, true, false));
+                new Extras(
+                        variant == 0 ? 2 : 0,
+                        variant == 4,
+                        variant == 8,
+                        mqtt,
+                        false,
+                        false,
+                        false,
+                        true,
+                        false,
+                        false));
     }
 
     /** Returns the cluster for these scenarios, of which there must be at least one. */
     public static Shape ofScenarios(boolean healing, boolean mirroring, boolean tiering) {
         Shape largest = healing ? HEALING : mirroring ? MIRRORING : TIERING;
-        return largest.with(new Extras(0, false, false, false, healing, mirroring, tiering, false, false));
+        return largest.with(new Extras(0, false, false, false, healing, mirroring, tiering, false, false, false));
     }
 
     /** Whether healing, mirroring or tiering replaces the usual topics and clients. */
@@ -181,6 +193,10 @@ public record Shape(
 
     public boolean smallDisks() {
         return extras.smallDisks();
+    }
+
+    public boolean damage() {
+        return extras.damage();
     }
 
     public int members() {
@@ -221,24 +237,59 @@ public record Shape(
                 mirroring(),
                 tiering(),
                 stalls(),
-                smallDisks()));
+                smallDisks(),
+                damage()));
     }
 
     public Shape withTransactions(boolean enabled) {
         return with(new Extras(
-                members(), enabled, queues(), mqtt(), healing(), mirroring(), tiering(), stalls(), smallDisks()));
+                members(),
+                enabled,
+                queues(),
+                mqtt(),
+                healing(),
+                mirroring(),
+                tiering(),
+                stalls(),
+                smallDisks(),
+                damage()));
     }
 
     public Shape withQueues(boolean enabled) {
         return with(new Extras(
-                members(), transactions(), enabled, mqtt(), healing(), mirroring(), tiering(), stalls(), smallDisks()));
+                members(),
+                transactions(),
+                enabled,
+                mqtt(),
+                healing(),
+                mirroring(),
+                tiering(),
+                stalls(),
+                smallDisks(),
+                damage()));
     }
 
     /** Returns a run whose disks fill up. One seed in five has tiered and compacted topics, and one in five consumer groups. */
     public static Shape withSmallDisks(long seed) {
         Shape base = seed % 5 == 4 ? TIERING : usual(seed).withMembers(seed % 5 == 0 ? 4 : 0);
         return base.with(new Extras(
-                base.members(), base.transactions(), base.queues(), false, false, false, base.tiering(), false, true));
+                base.members(),
+                base.transactions(),
+                base.queues(),
+                false,
+                false,
+                false,
+                base.tiering(),
+                false,
+                true,
+                false));
+    }
+
+    /** Returns a run with damage on several nodes. One seed in three has tiered and compacted topics, and half of the others transactions. */
+    public static Shape withDamage(long seed) {
+        Shape base = seed % 3 == 1 ? TIERING : usual(seed).withTransactions(seed % 2 == 0);
+        return base.with(new Extras(
+                0, base.transactions(), base.queues(), false, false, false, base.tiering(), false, false, true));
     }
 
     private Shape with(Extras changed) {
@@ -274,7 +325,8 @@ public record Shape(
                 + (mirroring() ? WITH_MIRRORING : "")
                 + (tiering() ? WITH_TIERING : "")
                 + (stalls() ? WITH_STALLS : "")
-                + (smallDisks() ? WITH_SMALL_DISKS : "");
+                + (smallDisks() ? WITH_SMALL_DISKS : "")
+                + (damage() ? WITH_DAMAGE : "");
     }
 
     static Shape parse(String text) {
@@ -287,6 +339,7 @@ public record Shape(
                 .replace(WITH_TIERING, "")
                 .replace(WITH_STALLS, "")
                 .replace(WITH_SMALL_DISKS, "")
+                .replace(WITH_DAMAGE, "")
                 .trim()
                 .split(" +", -1);
         String[] names = {"nodes", "voters", "partitions", "producers", "consumers", "faultsEnd", "end", "members"};
@@ -315,6 +368,7 @@ public record Shape(
                         text.contains(WITH_MIRRORING),
                         text.contains(WITH_TIERING),
                         text.contains(WITH_STALLS),
-                        text.contains(WITH_SMALL_DISKS)));
+                        text.contains(WITH_SMALL_DISKS),
+                        text.contains(WITH_DAMAGE)));
     }
 }

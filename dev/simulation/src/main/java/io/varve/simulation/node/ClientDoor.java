@@ -26,7 +26,7 @@ final class ClientDoor {
                 || (request instanceof ForwardGroupCallRequest call && call.hasCommitCheckpoint());
     }
 
-    StreamHandler accept(NetStream stream, NodeLoop loop, NodeFront front, NodeGroups groups) {
+    StreamHandler accept(NetStream stream, NodeLoop loop, NodeFront front, NodeGroups groups, NodeRepair repair) {
         GroupVisit visit = new GroupVisit(groups);
         NodeLinks links = groups.links();
         NodeTiering tiering = groups.tiering();
@@ -41,6 +41,9 @@ final class ClientDoor {
                 if (request.body() instanceof ClientRequest.OfGroup asked) {
                     asksGroups = true;
                     loop.run(() -> visit.handle(asked, reply));
+                } else if (request.body() instanceof TransactionRequest.Peer peer
+                        && NodeRepair.serves(peer.request())) {
+                    repair.receive(peer.request(), reply);
                 } else if (links != null
                         && request.body() instanceof TransactionRequest.Peer peer
                         && (tiering == null || isForLinks(peer.request()))) {

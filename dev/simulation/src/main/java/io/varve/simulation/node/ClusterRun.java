@@ -56,6 +56,7 @@ public final class ClusterRun implements SeedRun {
         private final @Nullable TieringTraffic tiering;
         private final @Nullable StallScenario stalls;
         private final @Nullable SmallDisks disks;
+        private final RepairCheck repairs;
         private final Map<LogId, Integer> epochs = new HashMap<>();
         private long elections;
         private SeedResult.@Nullable Failure failure;
@@ -76,6 +77,7 @@ public final class ClusterRun implements SeedRun {
             this.mirroring = traffic.mirroring();
             this.tiering = traffic.tiering();
             this.disks = plan.shape().smallDisks() ? new SmallDisks(world) : null;
+            this.repairs = new RepairCheck(world);
         }
 
         SeedResult run() {
@@ -203,7 +205,8 @@ public final class ClusterRun implements SeedRun {
             return traffic.waiting() == 0
                     && traffic.waitingForCoordinators() == 0
                     && checker.unhealed().isEmpty()
-                    && traffic.missing().isEmpty();
+                    && traffic.missing().isEmpty()
+                    && repairs.missing().isEmpty();
         }
 
         private void until(long nanos) {
@@ -227,7 +230,11 @@ public final class ClusterRun implements SeedRun {
             } else if (traffic.waitingForCoordinators() > 0) {
                 fail("L10", traffic.waitingForCoordinators() + " calls to transaction coordinators have no answer");
             } else {
-                traffic.missing().stream().findFirst().or(slowNodes::violation).ifPresent(this::fail);
+                traffic.missing().stream()
+                        .findFirst()
+                        .or(slowNodes::violation)
+                        .or(repairs::missing)
+                        .ifPresent(this::fail);
             }
         }
 
@@ -258,7 +265,9 @@ public final class ClusterRun implements SeedRun {
                     "stalls",
                     stalls == null ? Map.of() : stalls.counts(),
                     "disks",
-                    disks == null ? Map.of() : disks.counts());
+                    disks == null ? Map.of() : disks.counts(),
+                    "damage",
+                    repairs.counts());
             return new SeedResult.Stats(
                     scheduler.executed(),
                     scheduler.now(),

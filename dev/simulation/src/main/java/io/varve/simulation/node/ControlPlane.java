@@ -130,7 +130,7 @@ final class ControlPlane {
                 process.node(),
                 incarnation,
                 ControllerSettings.DEFAULT.with(TightLimits.SLOW_NODES),
-                new SimReach(process, world.network()),
+                new SimReach(process, world),
                 RunningNode.TASKS);
         if (world.plan().shape().healing()) {
             here.supportHealing(new HealingSupport(this::plan, HealingTraffic.STEADY, status -> {}));

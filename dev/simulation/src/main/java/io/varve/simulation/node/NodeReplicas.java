@@ -230,6 +230,11 @@ final class NodeReplicas implements NodeFacts, PartitionEvents {
     }
 
     @Override
+    public void onHoles(Partition partition) {
+        node.holesFound(partition.id());
+    }
+
+    @Override
     public void onLeading(Partition partition, int leaderEpoch) {
         node.groups().onLeading(partition, leaderEpoch);
     }

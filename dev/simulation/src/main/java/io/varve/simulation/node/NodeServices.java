@@ -31,4 +31,6 @@ interface NodeServices {
 
     /** This copy is damaged, which the controller must hear. */
     void replicaDamaged(LogId id, String why);
+
+    void holesFound(LogId id);
 }

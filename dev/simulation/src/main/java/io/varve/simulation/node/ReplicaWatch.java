@@ -101,6 +101,9 @@ final class ReplicaWatch implements ReplicaProbe {
                     events.removed(node, each.getKey());
                 } else if (now != each.getValue()) {
                     events.rotted(node, each.getKey(), 0);
+                    if (now.writtenEndOffset() > 0) { // H9: it continues with its prefix.
+                        tellRecovered(now);
+                    }
                 }
                 return now != each.getValue();
             });

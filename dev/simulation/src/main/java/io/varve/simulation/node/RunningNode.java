@@ -88,6 +88,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
     private final List<VirtualLoop> loops = new ArrayList<>();
     private final NodeReplicas replicas;
     final NodeDisk disk;
+    final NodeRepair repair;
     private final SimPeers peers;
     private final NodeProgress progress;
     private final ReplicaPush push;
@@ -97,7 +98,6 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
     private final NodeGroups groups;
     private final RetentionClock retentionClock = new RetentionClock(RetentionClock.UNKNOWN);
     private long bytesInFlight; // when somebody last looked
-    private boolean scrubs;
     private boolean stopping;
     private boolean marked;
 
@@ -143,6 +143,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
                         new DamagedReplicas(this::self, control.controller()::report),
                         this::applied),
                 host);
+        this.repair = new NodeRepair(host, world, this, directory, this::openLoop, this::afterRead);
         this.disk = new NodeDisk(host, loop, replicas);
         this.broker = new BrokerSession(
                 this::openLoop,
@@ -195,7 +196,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
             every(RETENTION_NANOS / (world.plan().shape().tiering() ? 3 : 1), "retention", this::maintain);
         }
         if (host.hasRot()) {
-            beginScrub();
+            repair.beginScrub();
         }
     }
 
@@ -206,15 +207,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
         }
     }
 
-    /** From when there is something to find: so all other runs stay what they are. */
-    void beginScrub() {
-        if (!scrubs) {
-            scrubs = true;
-            every(NodeScrub.STEP_NANOS, "scrub", new NodeScrub(directory)::step);
-        }
-    }
-
-    private void every(long nanos, String label, Runnable task) {
+    void every(long nanos, String label, Runnable task) {
         loop.after(nanos, label, () -> {
             task.run();
             every(nanos, label, task);
@@ -275,7 +268,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
                         : control.voters().accept(stream);
             case PROGRESS -> progress.accept(stream);
             case MQTT -> groups.mqtt().accept(stream, hello);
-            case PRODUCE, CLIENT -> host.clientDoor().accept(stream, loop, front, groups);
+            case PRODUCE, CLIENT -> host.clientDoor().accept(stream, loop, front, groups, repair);
         };
     }
 
@@ -448,6 +441,11 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
         if (!host.hasIoFaults() && !host.hasRot()) {
             world.events().replicaStopped(host.nodeId(), id, why);
         }
+    }
+
+    @Override
+    public void holesFound(LogId id) {
+        repair.check(id);
     }
 
     // ---- who votes

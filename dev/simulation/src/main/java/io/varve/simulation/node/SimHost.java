@@ -38,6 +38,7 @@ public final class SimHost {
     private final DiskPace pace;
     private final ClientDoor clientDoor = new ClientDoor();
     private final boolean upgraded; // before the run began
+    private final Map<String, Long> repairCounts = new TreeMap<>();
     private SimFs disk;
     private int disks;
     private @Nullable RunningNode running;
@@ -72,6 +73,7 @@ public final class SimHost {
                 || world.plan().shape().mirroring()
                 || world.plan().shape().tiering()
                 || world.plan().shape().stalls()
+                || world.plan().shape().damage()
                 || world.random().stream("release").nextInt(4) > 0;
     }
 
@@ -158,6 +160,9 @@ public final class SimHost {
         if (nextRelease) {
             return new FeatureRange(1, FeatureRange.SUPPORTED.max() + 1);
         }
+        if (world.plan().precedesRepairs()) {
+            return new FeatureRange(1, FeatureRange.REPAIR - 1);
+        }
         return upgraded || starts > 1 ? FeatureRange.SUPPORTED : new FeatureRange(1, FeatureRange.MOVES - 1);
     }
 
@@ -203,11 +208,15 @@ public final class SimHost {
         Path file = candidates.get((int) (which % candidates.size()));
         long bits = 8L * disk.contents(file).length;
         disk.flipBit(file, which * 7919 % bits);
+        noteRot();
+        return true;
+    }
+
+    void noteRot() {
         rot = true;
         if (running != null) {
-            running.beginScrub();
+            running.repair.beginScrub();
         }
-        return true;
     }
 
     /** Of logs, all but the newest segments; what was made of them, too. */
@@ -236,6 +245,19 @@ public final class SimHost {
         String name = String.valueOf(file.getFileName());
         int dot = name.indexOf('.');
         return dot < 0 ? "~" : name.substring(0, dot);
+    }
+
+    void countRepair(String what, long amount) {
+        repairCounts.merge(what, amount, Long::sum);
+    }
+
+    /** Returns the counters of the repairs of all its processes. */
+    Map<String, Long> repairCounts() {
+        Map<String, Long> all = new TreeMap<>(repairCounts);
+        if (running != null) {
+            running.repair.count((what, amount) -> all.merge(what, amount, Long::sum));
+        }
+        return all;
     }
 
     boolean hasIoFaults() {
@@ -325,6 +347,7 @@ public final class SimHost {
         running = null;
         process.end(how == Stop.POWER_LOSS);
         if (was != null) {
+            was.repair.count(this::countRepair);
             was.release();
         }
     }

@@ -4,15 +4,24 @@ package io.varve.simulation.node;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.controller.DialResult;
 import io.varve.metadata.controller.ReplicaAnswer;
+import io.varve.metadata.controller.ScrubProgress;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.runtime.NodeProbe;
+import io.varve.proto.Uuids;
+import io.varve.proto.internal.v1.ScrubReplicaRequest;
+import io.varve.proto.internal.v1.ScrubReplicaResponse;
+import io.varve.simulation.client.ClientAnswer;
+import io.varve.simulation.client.NodeCalls;
+import io.varve.simulation.client.TransactionRequest;
 import io.varve.simulation.engine.NetStream;
 import io.varve.simulation.engine.Network;
 import io.varve.simulation.engine.NodeProcess;
 import io.varve.simulation.engine.StreamHandler;
 import io.varve.simulation.engine.StreamKind;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** How a simulated controller reaches out to nodes: each question has a stream of its own. */
 final class SimReach implements NodeProbe {
@@ -20,6 +29,7 @@ final class SimReach implements NodeProbe {
 
     private final NodeProcess process;
     private final Network network;
+    private final @Nullable NodeCalls scrubs; // null in runs without damage, whose logs count as scrubbed
 
     /** What a controller says when it dials. */
     static final String HELLO = "controller";
@@ -27,9 +37,12 @@ final class SimReach implements NodeProbe {
     /** What has this registration of a node of a partition? */
     record Question(BrokerRef broker, ReplicaId replica) {}
 
-    SimReach(NodeProcess process, Network network) {
+    SimReach(NodeProcess process, NodeWorld world) {
         this.process = process;
-        this.network = network;
+        this.network = world.network();
+        this.scrubs = world.plan().shape().damage()
+                ? new NodeCalls(new ClientMachine(process, network, world.random().stream("scrubs")))
+                : null;
     }
 
     @Override
@@ -72,6 +85,31 @@ final class SimReach implements NodeProbe {
             }
         });
         stream.send(new Question(broker, replica));
+        return result;
+    }
+
+    @Override
+    public CompletableFuture<Optional<ScrubProgress>> scrub(BrokerRef broker, ReplicaId replica, long offset) {
+        if (scrubs == null) {
+            return NodeProbe.super.scrub(broker, replica, offset);
+        }
+        var request = ScrubReplicaRequest.newBuilder()
+                .setTopicId(Uuids.toBytes(replica.topicId()))
+                .setPartition(replica.partition())
+                .setOffset(offset)
+                .build();
+        CompletableFuture<Optional<ScrubProgress>> result = new CompletableFuture<>();
+        scrubs.call(
+                broker.nodeId(),
+                new TransactionRequest.Peer(request),
+                PATIENCE_NANOS,
+                answer -> result.complete(
+                        answer instanceof ClientAnswer.Value value && value.value() instanceof ScrubReplicaResponse step
+                                ? Optional.of(new ScrubProgress(
+                                        step.getNextOffset(),
+                                        step.getFinished(),
+                                        step.getDamaged() > 0 || step.getHoles() > 0))
+                                : Optional.empty()));
         return result;
     }
 

@@ -49,6 +49,7 @@ public final class World implements FaultTarget {
     private final Map<Integer, SimHost> hosts = new TreeMap<>();
     private final List<Integer> clients = new ArrayList<>();
     private final FaultDriver faults;
+    private final DiskDamage damage = new DiskDamage(this);
     private int closedRaftPort;
     private Administration administration = new Administration() {};
 
@@ -179,6 +180,10 @@ public final class World implements FaultTarget {
         return new SeedResult.Pressure(
                 hosts.values().stream().mapToLong(SimHost::creditWaits).sum(),
                 hosts.values().stream().mapToLong(SimHost::busy).sum());
+    }
+
+    DiskDamage damage() {
+        return damage;
     }
 
     public Scheduler scheduler() {
@@ -321,14 +326,17 @@ public final class World implements FaultTarget {
         return hosts.values().stream().anyMatch(host -> host.nodeId() != node && host.hasRot());
     }
 
-    /** Of one machine in a run: of what two copies have lost, nobody could say any more what the third one must still have. */
+    /** Except in a run with {@link DiskDamage}, of one machine only: of what two copies have lost, nobody could say any more what the third one must still have. */
     @Override
     public boolean rot(int node, long which) {
+        if (plan.shape().damage()) {
+            return damage.strike(node, which);
+        }
         boolean anotherLost = hosts.values().stream().anyMatch(host -> host.nodeId() != node && host.hasLostDisk());
         return !anotherLost && mayLoseDisk(node) && host(node).rot(which);
     }
 
-    private boolean survives(PartitionImage p, int node) {
+    boolean survives(PartitionImage p, int node) {
         boolean held =
                 p.isr().stream().anyMatch(n -> n != node) || p.elr().stream().anyMatch(n -> n != node);
         return held && p.effectiveMinIsr() > 1 && !lacksDisk(p, node);

@@ -110,6 +110,7 @@ final class Coverage {
                         "healing: balances verified",
                         "mirroring: batches copied after an adoption");
             case SMALL_DISKS -> rareDiskEvents();
+            case DAMAGE -> rareDamageEvents();
             case STALLS -> rareStallEvents();
         };
     }
@@ -132,6 +133,16 @@ final class Coverage {
                 "disks: freed by retention or a trim",
                 "disks: full on several nodes at once",
                 "disks: full when the faults end");
+    }
+
+    private static List<String> rareDamageEvents() {
+        return List.of(
+                "damage: all replicas of a partition",
+                "damage: in compacted logs",
+                "damage: below the feature level",
+                "damage: crashes planned in a patch",
+                "damage: patches",
+                "damage: final values compared");
     }
 
     private static List<String> rareStallEvents() {

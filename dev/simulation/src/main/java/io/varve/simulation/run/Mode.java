@@ -14,7 +14,8 @@ enum Mode {
     TIERING,
     STALLS,
     COMBINED,
-    SMALL_DISKS;
+    SMALL_DISKS,
+    DAMAGE;
 
     Shape shape(long seed) {
         return switch (this) {
@@ -23,6 +24,7 @@ enum Mode {
             case QUEUES -> Shape.usual(seed).withQueues(true);
             case STALLS -> Shape.forStall(seed);
             case SMALL_DISKS -> Shape.withSmallDisks(seed);
+            case DAMAGE -> Shape.withDamage(seed);
             case MQTT -> Shape.MQTT;
             case HEALING -> Shape.HEALING;
             case MIRRORING -> Shape.MIRRORING;

@@ -92,6 +92,9 @@ public final class SimMain implements Callable<Integer> {
     @Option(names = "--small-disks", description = "let the logs fill the disks up to their watermarks")
     private boolean smallDisks;
 
+    @Option(names = "--damage", description = "damage the files of several replicas, and check that they are repaired")
+    private boolean damage;
+
     @Option(names = "--keep-going", description = "continue after a seed fails, and list all failed seeds")
     private boolean keepGoing;
 
@@ -118,12 +121,12 @@ public final class SimMain implements Callable<Integer> {
         boolean hasScenario = combined || tiering || mirroring || healing;
         boolean hasMoreClients =
                 members > 0 || Boolean.TRUE.equals(transactions) || (Boolean.TRUE.equals(queues) && !hasScenario);
-        if (Stream.of(stalls, smallDisks, mqtt, hasScenario, hasMoreClients)
+        if (Stream.of(stalls, smallDisks, damage, mqtt, hasScenario, hasMoreClients)
                         .filter(chosen -> chosen)
                         .count()
                 > 1) {
             out.println(
-                    "error: --stalls, --small-disks and --mqtt run alone, and --combined, --tiering, --mirroring and --healing"
+                    "error: --stalls, --small-disks, --damage and --mqtt run alone, and --combined, --tiering, --mirroring and --healing"
                             + " can be combined only with each other and with --queues");
             return 2;
         }
@@ -148,6 +151,9 @@ public final class SimMain implements Callable<Integer> {
         }
         if (smallDisks) {
             return Shape.withSmallDisks(ofSeed);
+        }
+        if (damage) {
+            return Shape.withDamage(ofSeed);
         }
         if (combined) {
             return Shape.COMBINED.withQueues(!Boolean.FALSE.equals(queues));
@@ -236,7 +242,8 @@ public final class SimMain implements Callable<Integer> {
                 + (transactions == null ? "" : transactions ? " --transactions" : " --no-transactions")
                 + (queues == null ? "" : queues ? " --queues" : " --no-queues") + (mqtt ? " --mqtt" : "")
                 + (healing ? " --healing" : "") + (mirroring ? " --mirroring" : "") + (tiering ? " --tiering" : "")
-                + (combined ? " --combined" : "") + (stalls ? " --stalls" : "") + (smallDisks ? " --small-disks" : ""));
+                + (combined ? " --combined" : "") + (stalls ? " --stalls" : "") + (smallDisks ? " --small-disks" : "")
+                + (damage ? " --damage" : ""));
     }
 
     private static String text(Campaign.Failed failed) {

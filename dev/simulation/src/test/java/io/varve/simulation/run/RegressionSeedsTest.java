@@ -27,6 +27,7 @@ class RegressionSeedsTest {
             case "combined" -> Shape.COMBINED;
             case "stalls" -> Shape.forStall(seed);
             case "small-disks" -> Shape.withSmallDisks(seed);
+            case "damage" -> Shape.withDamage(seed);
             case "mqtt" -> Shape.MQTT;
             default ->
                 Shape.USUAL.withTransactions(line.contains(" transactions")).withQueues(line.endsWith(" queues"));
