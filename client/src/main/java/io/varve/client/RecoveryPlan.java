@@ -11,7 +11,7 @@ import java.util.OptionalInt;
  * @param partitionEpoch the version of the partition's metadata that the plan describes
  * @param replicas the replicas, in assignment order
  * @param recommended the node whose log has the latest leader epoch and, among those, is the longest; empty if no
- *     replica is available or any replica is {@link State#SILENT}
+ *     replica is available or any replica is {@link State#SILENT} or {@link State#DAMAGED}
  */
 public record RecoveryPlan(
         TopicPartition partition, int partitionEpoch, List<Replica> replicas, OptionalInt recommended) {
