@@ -4,7 +4,6 @@ package io.varve.replication;
 import static io.varve.replication.ReplicaHouse.append;
 import static io.varve.replication.ReplicaHouse.get;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.varve.loop.LoopClock;
@@ -192,7 +191,7 @@ class CommittedReadTest {
     }
 
     @Test
-    void shouldStopTheOnlyCopyAtADamagedMarkerUntilItsDirectoryIsRestored() throws Exception { // T17
+    void shouldNotLeadPastADamagedMarkerUntilItsFileIsRestored() throws Exception { // T17, H8
         SimFs files = new SimFs(1);
         long markerEnd;
         try (ReplicaHouse house = new ReplicaHouse(files, 0, SETTINGS, LoopClock.SYSTEM)) {
@@ -213,13 +212,12 @@ class CommittedReadTest {
 
         try (ReplicaHouse house = new ReplicaHouse(files, 0, SETTINGS, LoopClock.SYSTEM)) {
             Partition partition = house.open(0);
-            assertThatThrownBy(ReplicaHouse.lead(partition, 2)::join)
-                    .hasMessageContainingAll("rebuilding the producer state", segment + " at byte");
-            await().until(() -> !filesEndingWith(files, "damaged").isEmpty());
+            var leading = ReplicaHouse.lead(partition, 2);
+            await().until(() -> partition.status().detail().contains(segment + " at byte"));
+            assertThat(leading).isNotDone();
         }
 
         files.put(segment, backup);
-        files.delete(segment.resolveSibling("damaged"));
         try (ReplicaHouse house = new ReplicaHouse(files, 0, SETTINGS, LoopClock.SYSTEM)) {
             assertThat(abortedUpTo(house.lead(0, 3), 2)).containsExactly(new AbortedRange(1, 0, 1));
         }
