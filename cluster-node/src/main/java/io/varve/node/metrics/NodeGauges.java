@@ -96,7 +96,7 @@ public final class NodeGauges {
                 "Bytes of record batches that the scrubber has verified.",
                 scrubber,
                 Scrubber::bytes);
-        count("varve.scrub.passes", "Completed scrub passes over all closed segments.", scrubber, Scrubber::passes);
+        count("varve.scrub.passes", "Completed scrub passes over all logs.", scrubber, Scrubber::passes);
         count("varve.scrub.repaired.files", "Damaged files that the scrubber rebuilt.", scrubber, Scrubber::repaired);
         count("varve.scrub.damaged.logs", "Logs that the scrubber found damaged.", scrubber, Scrubber::damaged);
         gauge("varve.scrub.logs.left", "Logs that remain to be checked in the current scrub pass.", scrubber::logsLeft);

@@ -16,19 +16,22 @@ import io.varve.storage.ScrubPosition;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Periodically verifies all sealed segments, one log at a time and at a limited rate. Otherwise, data that is never read could eventually be corrupt
+ * Periodically verifies all logs, one log at a time and at a limited rate. Otherwise, data that is never read could eventually be corrupt
  * on every replica. The log itself reports any damage. The scrubber also adds the producer snapshots that a log lacks (H19). A restart
  * continues its pass or its pause (H4, H22). <i>Thread-safe</i>; steps are confined to one thread.
  */
@@ -77,6 +80,7 @@ public final class Scrubber {
     private long lastStepBytes;
     private long lastStepEndNanos;
     private boolean inPass;
+    private boolean isLogDamaged;
     private long sinceMillis; // when the pass or the pause began
     private long savedMillis;
     private long bytesBefore;
@@ -109,12 +113,25 @@ public final class Scrubber {
         LogId first = position.log();
         if (first != null) {
             inPass = true;
-            directory.logs().keySet().stream()
-                    .filter(id -> id.compareTo(first) >= 0)
-                    .forEach(left::add);
-            leftInPass = left.size();
+            enqueue(id -> order().compare(id, first) >= 0);
             offset = first.equals(left.peek()) ? position.offset() : 0;
         }
+    }
+
+    /**
+     * Each pass has its own random order, so that the replicas of a partition are verified at different times (H4). The seed is the pass's start time,
+     * which is stored, so a restart finds the same order even if logs have been added or deleted.
+     */
+    private Comparator<LogId> order() {
+        long seed = new SplittableRandom(sinceMillis).nextLong();
+        return Comparator.comparingLong((LogId id) ->
+                        new SplittableRandom(seed ^ (31L * id.topicId().hashCode() + id.partition())).nextLong())
+                .thenComparing(Comparator.naturalOrder());
+    }
+
+    private void enqueue(Predicate<LogId> isLeft) {
+        directory.logs().keySet().stream().filter(isLeft).sorted(order()).forEach(left::add);
+        leftInPass = left.size();
     }
 
     /** Hands the position to the directory. Call it once more when the timer has terminated. */
@@ -133,7 +150,14 @@ public final class Scrubber {
     Duration step() throws LogException {
         long rate = bytesPerSecond.getAsLong();
         long nowMillis = clock.millis();
-        sinceMillis = Math.min(sinceMillis, nowMillis); // The wall clock may have been set back.
+        if (nowMillis < sinceMillis) { // The wall clock was set back. That changes the order, so a pass starts again.
+            sinceMillis = nowMillis;
+            if (inPass) {
+                left.clear();
+                skip();
+                enqueue(id -> true);
+            }
+        }
         reportOverdue(rate, nowMillis);
         if (Math.abs(nowMillis - savedMillis) >= SAVE_INTERVAL.toMillis()) {
             savePosition();
@@ -187,8 +211,7 @@ public final class Scrubber {
         sinceMillis = clock.millis();
         bytesBefore = bytes.sum();
         damagedBefore = damaged.sum();
-        left.addAll(directory.logs().keySet());
-        leftInPass = left.size();
+        enqueue(id -> true);
         savePosition();
         repaired.add(directory.scrub().size());
         return 0;
@@ -215,6 +238,9 @@ public final class Scrubber {
             Scrubbed done = log.scrub(offset, STEP_BYTES);
             bytes.add(done.bytes());
             repaired.add(done.repaired());
+            if (done.damaged() > 0) { // H4: the log continues past its holes.
+                countDamaged();
+            }
             offset = done.nextOffset();
             if (done.finished()) {
                 skip();
@@ -222,13 +248,20 @@ public final class Scrubber {
             return charge(done.bytes());
         } catch (LogException e) {
             if (e.kind() == Kind.DAMAGED) {
-                damaged.increment();
+                countDamaged();
                 LOG.error("scrubbing: {}", e.getMessage());
             } else if (e.kind() != Kind.CLOSED) {
                 throw e;
             }
             skip();
             return 0;
+        }
+    }
+
+    private void countDamaged() {
+        if (!isLogDamaged) {
+            isLogDamaged = true;
+            damaged.increment();
         }
     }
 
@@ -262,6 +295,7 @@ public final class Scrubber {
         offset = 0;
         snapshotOffset = 0;
         adding = null;
+        isLogDamaged = false;
     }
 
     private void end() {

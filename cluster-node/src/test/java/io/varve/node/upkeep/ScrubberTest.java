@@ -23,8 +23,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -84,6 +86,36 @@ class ScrubberTest {
         }
 
         assertThat(read).isEqualTo(sealedBytes);
+    }
+
+    @Test
+    void shouldStartItsPassesAtDifferentLogs() throws LogException { // H4
+        Set<LogId> first = new HashSet<>();
+        for (int pass = 0; pass < 20; pass++) {
+            scrubber.step();
+            first.add(directory.scrubPosition().log());
+            finishPass();
+            now = now.plus(WEEK);
+            restart();
+        }
+
+        assertThat(first).isEqualTo(directory.logs().keySet());
+    }
+
+    @Test
+    void shouldContinuePastHolesAndCountTheirLogOnce() throws LogException { // H4
+        List<Path> segments = files.files().keySet().stream()
+                .filter(file -> file.toString().endsWith(".log"))
+                .sorted()
+                .toList();
+        long batchBytes = sealedBytes / (LOGS * BATCHES);
+        files.flipBit(segments.get(1), 8 * (batchBytes - 10));
+        files.flipBit(segments.get(5), 8 * (batchBytes - 10));
+
+        finishPass();
+
+        assertThat(scrubber.damaged()).isOne();
+        assertThat(scrubber.bytes()).isEqualTo(sealedBytes - 2 * batchBytes);
     }
 
     @Test
