@@ -32,6 +32,11 @@ groups:
           or (varve_unclean_elections_total > 0 unless varve_unclean_elections_total offset 1h)
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} won an unclean leader election, so acknowledged records may be lost"}
+      - alert: VarveNoIntactCopy
+        expr: varve_holes_without_copy > 0
+        for: 2m
+        labels: {severity: page}
+        annotations: {summary: "no reachable replica can repair {{ $value }} holes on {{ $labels.instance }}; run varve cluster health"}
       - alert: VarveDiskOffline
         expr: varve_disk_offline == 1
         labels: {severity: page}
@@ -115,6 +120,16 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "a periodic task, such as retention or compaction, is failing on {{ $labels.instance }}"}
+      - alert: VarveReplicaDamaged
+        expr: varve_holes_open + varve_replicas_damaged > 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} has damaged data that is not repaired yet; run varve cluster health"}
+      - alert: VarveDamageRepaired
+        # Most repairs end between two scrapes, but the disk still needs attention.
+        expr: increase(varve_repair_bytes_total[1h]) + increase(varve_repair_rebuilds_total[1h]) > 0
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} has repaired damaged data; check its disk"}
       - alert: VarveScrubOverdue
         expr: varve_scrub_overdue_seconds > 0
         for: 1h

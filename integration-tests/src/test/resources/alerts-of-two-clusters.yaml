@@ -57,6 +57,29 @@ tests:
         exp_alerts:
           - exp_labels: {LABEL: a, instance: "1", severity: ticket}
             exp_annotations: {summary: the disk of 1 will be full in about 20h 0m 0s}
+  - name: open, unrepairable and repaired damage each fire an alert
+    interval: 1m
+    input_series:
+      - {series: 'varve_holes_open{LABEL="a", instance="1"}', values: 2x10}
+      - {series: 'varve_holes_open{LABEL="a", instance="2"}', values: 0x10}
+      - {series: 'varve_holes_open{LABEL="b", instance="1"}', values: 0x4 1 0x4}
+      - {series: 'varve_replicas_damaged{LABEL="a", instance="1"}', values: 0x10}
+      - {series: 'varve_replicas_damaged{LABEL="a", instance="2"}', values: 1x10}
+      - {series: 'varve_replicas_damaged{LABEL="b", instance="1"}', values: 0x10}
+      - {series: 'varve_holes_without_copy{LABEL="a", instance="1"}', values: 1x10}
+      - {series: 'varve_holes_without_copy{LABEL="b", instance="1"}', values: 0x10}
+      - {series: 'varve_repair_bytes_total{LABEL="a", instance="1"}', values: 0x10}
+      - {series: 'varve_repair_bytes_total{LABEL="b", instance="1"}', values: 0x5 900x4}
+      - {series: 'varve_repair_rebuilds_total{LABEL="a", instance="1"}', values: 0x10}
+      - {series: 'varve_repair_rebuilds_total{LABEL="b", instance="1"}', values: 0x10}
+    promql_expr_test:
+      - expr: count by (alertname, LABEL, instance) (ALERTS{alertname=~".*(Damage|Intact).*", alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="VarveReplicaDamaged", LABEL="a", instance="1"}', value: 1}
+          - {labels: '{alertname="VarveReplicaDamaged", LABEL="a", instance="2"}', value: 1}
+          - {labels: '{alertname="VarveNoIntactCopy", LABEL="a", instance="1"}', value: 1}
+          - {labels: '{alertname="VarveDamageRepaired", LABEL="b", instance="1"}', value: 1}
   - name: an overdue scrub pass fires an alert after an hour
     interval: 1m
     input_series:

@@ -34,7 +34,7 @@ class VarveCommandTest {
             produce                   | varve produce needs TOPIC                     | see varve produce --help
             topic create              | varve topic create needs TOPIC                | see varve topic create --help
             partition transfer-leader t:0 | varve partition transfer-leader needs --to    | see varve partition transfer-leader --help
-            cluster                   | varve cluster needs a command: status, health, protection, restart, upgrade, acknowledge | see varve cluster --help
+            cluster                   | varve cluster needs a command: status, health, protection, scrub, restart, upgrade, acknowledge | see varve cluster --help
             broker lst                | 'lst' is not a command of varve broker        | did you mean varve broker list?
             topic alter               | varve topic alter needs TOPIC                 | see varve topic alter --help
             config set topic t        | varve config set needs KEY=VALUE              | see varve config set --help

@@ -178,10 +178,12 @@ final class Explanations {
         Stream<ClusterProblem> slowNodes = Stream.concat(
                 stalledOrSilent(all),
                 SlowNodeProblems.of(cluster, all::stream).filter(problem -> problem.getAffectedPartitions() > 0));
+        List<ClusterProblem> holes = HoleProblems.of(cluster, topic, partition, MAX_PARTITIONS);
         return Futures.all(explained)
                 .thenApply(problems -> response(
-                        summary(name, all, troubled.size()),
-                        Stream.concat(Stream.concat(fullNodes, slowNodes), problems.stream())
+                        summary(name, all, troubled.size()) + (holes.isEmpty() ? "" : "; damaged data is listed below"),
+                        Stream.of(fullNodes, slowNodes, holes.stream(), problems.stream())
+                                .flatMap(some -> some)
                                 .toList(),
                         notices));
     }

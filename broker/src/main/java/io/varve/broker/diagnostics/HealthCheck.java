@@ -107,6 +107,7 @@ final class HealthCheck {
                 .filter(node -> !survey.isServing(node) && !stalls.containsKey(node) && !cluster.isStale())
                 .forEach(node -> answer.addProblems(StallProblems.unreported(cluster, node)));
         image.brokers().values().stream().filter(b -> !b.damaged().isEmpty()).forEach(this::damageProblem);
+        answer.addAllProblems(HoleProblems.of(cluster));
         SlowNodeProblems.of(cluster, () -> image.topics().all().stream().flatMap(topic -> topic.partitions().stream()))
                 .forEach(answer::addProblems);
         if (!cluster.reachesNoPeer()) {

@@ -7,11 +7,12 @@ import picocli.CommandLine.Command;
 @Command(
         name = "cluster",
         aliases = "clusters",
-        description = "Check, restart or upgrade the cluster, and acknowledge data loss.",
+        description = "Check, scrub, restart or upgrade the cluster, and acknowledge data loss.",
         subcommands = {
             ClusterStatus.class,
             HealthCommand.class,
             ProtectionCommand.class,
+            ClusterScrub.class,
             ClusterRestart.class,
             ClusterUpgrade.class,
             ClusterAcknowledge.class

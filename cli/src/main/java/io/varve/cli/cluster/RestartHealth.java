@@ -11,9 +11,14 @@ import java.util.function.Supplier;
 
 /** What the cluster's health means for a rolling restart. <i>Immutable.</i> */
 public record RestartHealth(DescribeClusterResponse health) {
-    /** A slow node may stay slow, and the remedy for a lack of memory or for wrong settings of the remote store is a restart. */
+    /**
+     * A slow node may stay slow, and the remedy for a lack of memory or for wrong settings of the remote store is a restart. A restart discards no
+     * copy that a hole needs, and the hole's repair may have to wait for an upgrade.
+     */
     private static final Set<String> TOLERATED = Set.of(
             "BROKER_SLOW",
+            "REPLICA_HOLE",
+            "NO_INTACT_COPY",
             "STATE_MEMORY_EXHAUSTED",
             "DIRECT_MEMORY_EXHAUSTED",
             "SCHEMAS_NOT_LOADED",

@@ -33,6 +33,13 @@ class RestartHealthTest {
     }
 
     @Test
+    void shouldNotWaitForHolesWhoseRepairMayNeedTheUpgrade() {
+        health.addProblems(about(1, "REPLICA_HOLE")).addProblems(about(2, "NO_INTACT_COPY"));
+
+        assertThat(new RestartHealth(health.build()).obstacle()).isEmpty();
+    }
+
+    @Test
     void aLackOfMemoryNeitherBlocksARestartNorCausesADrain() {
         health.clearProblems()
                 .addProblems(about(2, "STATE_MEMORY_EXHAUSTED"))

@@ -16,6 +16,7 @@ import io.varve.node.feature.queues.QueuesFeature;
 import io.varve.node.feature.repair.RepairFeature;
 import io.varve.node.feature.schemas.SchemasConfig;
 import io.varve.node.feature.schemas.SchemasFeature;
+import io.varve.node.feature.scrub.ScrubFeature;
 import io.varve.node.feature.state.StateConfig;
 import io.varve.node.feature.state.StateFeature;
 import io.varve.node.feature.tiering.BackupFeature;
@@ -65,6 +66,7 @@ public final class Features {
                                 repair,
                                 new LossFeature(
                                         node, (log, fillers) -> repair.repair().fill(log, fillers)),
+                                new ScrubFeature(node, repair),
                                 new StateFeature(node),
                                 groups,
                                 transactions,

@@ -214,6 +214,7 @@ final class NodeInspector implements LocalNodeState {
                 .setTraffic(metrics.traffic())
                 .addAllProblems(tieringProblems())
                 .addAllLinkFailures(health.linkFailures())
+                .addAllHoles(health.holes())
                 .addAllMemoryProblems(memory.problems())
                 .addAllRefusals(metrics.refusals().notices())
                 .addAllRefusals(ThrottlingNotices.of(

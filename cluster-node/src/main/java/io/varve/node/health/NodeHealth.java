@@ -3,6 +3,7 @@ package io.varve.node.health;
 
 import io.varve.metadata.progress.ProgressView;
 import io.varve.proto.internal.v1.LinkFailure;
+import io.varve.proto.internal.v1.ReplicaHole;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +40,7 @@ public final class NodeHealth {
     private volatile Supplier<List<LinkFailure>> linkFailures =
             List::of; // volatile: set at the start, read by diagnostics
 
+    private volatile Supplier<List<ReplicaHole>> holes = List::of; // volatile: the same
     private volatile ProgressView progress = ProgressView.HEALTHY; // volatile: set by the progress monitor
 
     /**
@@ -133,6 +135,15 @@ public final class NodeHealth {
     /** Returns the replication links that are down. */
     public List<LinkFailure> linkFailures() {
         return linkFailures.get();
+    }
+
+    public void watchHoles(Supplier<List<ReplicaHole>> open) {
+        holes = open;
+    }
+
+    /** Returns the open holes of this node's replicas. They do not affect readiness (H6). */
+    public List<ReplicaHole> holes() {
+        return holes.get();
     }
 
     /** Reports a problem that only a restart can fix. It is never cleared. */
