@@ -111,7 +111,7 @@ final class PartitionAcceptLoss extends ReportCommand {
             decisions.clear(); // In the next range, the same producer has another transaction.
             preview = awaitFill(calls, question);
         }
-        say(report(preview));
+        say(preview.getPendingHoles() == 0 ? "The replicas that answered have no hole left." : report(preview));
         return ExitStatus.OK.code();
     }
 
@@ -171,7 +171,8 @@ final class PartitionAcceptLoss extends ReportCommand {
                 preview.hasRange()
                         ? "No reachable replica of " + name + " has an intact copy of " + offsets(preview.getRange())
                                 + "."
-                        : name + " has no range that can be abandoned.");
+                        : name + " has no known range without a copy; `varve cluster scrub --topic " + name.topic()
+                                + "` looks for damage.");
         if (preview.getFurtherRangesCount() > 0) {
             text.append("\nLater ranges without a copy: ")
                     .append(preview.getFurtherRangesList().stream()
@@ -201,7 +202,7 @@ final class PartitionAcceptLoss extends ReportCommand {
                             word(one.getNextMarker(), "-"),
                             word(one.getKnownOutcome(), "undecided")));
             text.append("\nThese transactions were open at the start of the range:\n")
-                    .append(table.render());
+                    .append(table.render().stripTrailing());
         }
         return text.toString();
     }
