@@ -108,14 +108,18 @@ public final class FoundDamage {
         return blockedBy != null;
     }
 
-    /** Returns whether a replay or a truncation may start. After a failure, it waits for the holes to change. */
+    /** Returns whether a truncation may start. It must not wait for a repair, because it may remove a hole that no donor has any more. */
+    boolean hasPaused() {
+        return blockedBy == null || current.nowNanos - blockedNanos >= RETRY_MIN_NANOS;
+    }
+
+    /** Returns whether a replay may start. After a failure, it waits for the holes to change. */
     boolean mayRetry() {
         if (blockedBy == null) {
             return true;
         }
         long waited = current.nowNanos - blockedNanos;
-        return waited >= RETRY_MIN_NANOS
-                && (!log.holes().equals(blockedBy) || (blockedBy.isEmpty() && waited >= RETRY_MAX_NANOS));
+        return hasPaused() && (!log.holes().equals(blockedBy) || (blockedBy.isEmpty() && waited >= RETRY_MAX_NANOS));
     }
 
     /** Returns whether this leader cannot start (H8), or has a hole that may keep its followers from committing (H7). */

@@ -201,7 +201,7 @@ final class Roles {
         if (failures.isLogFailed()) {
             failures.reopenIfDue(work);
         } else if (truncation.isDue()) {
-            if (isWritten() && (truncation.skipsReplay() || damage.mayRetry())) {
+            if (isWritten() && (truncation.skipsReplay() || damage.hasPaused())) {
                 truncation.advance();
             }
         } else if (current.role == Role.STARTING && isRegistered()) {
