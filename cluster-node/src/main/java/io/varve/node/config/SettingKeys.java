@@ -277,7 +277,7 @@ final class SettingKeys {
             8 * MIB,
             0,
             64 * GIB,
-            "The maximum rate at which the scrubber rereads closed segments to detect corruption; 0"
+            "The maximum rate at which the scrubber rereads the logs to detect corruption; 0"
                     + " disables scrubbing. Raise it to detect corruption sooner, or lower it on a busy disk.");
     static final SettingKey<Integer> SCRUB_INTERVAL = millis(
             "scrub.interval.ms",

@@ -239,10 +239,10 @@ final class RoleTransitions {
         return partition.onMetadata(state, members).handle((done, failure) -> {
             if (failure != null) {
                 LOG.warn(
-                        "partition {} epoch {}: could not become the leader",
+                        "partition {} epoch {}: could not become the leader: {}",
                         partition.name(),
                         state.leaderEpoch(),
-                        failure);
+                        failure.getMessage());
             } else if (isNewEpoch(partition, state.leaderEpoch())) {
                 LOG.info(
                         "partition {} epoch {}: became the leader with high watermark {}",

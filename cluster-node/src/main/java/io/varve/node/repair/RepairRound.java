@@ -173,7 +173,7 @@ final class RepairRound {
                         patches++;
                         patchedBytes += response.getBatches().size();
                         LOG.info(
-                                "log {}: patched its log from offset {} with a copy from node {}",
+                                "log {}: patched its log from offset {} with batches that node {} has supplied",
                                 log.id(),
                                 hole.baseOffset(),
                                 donor);
