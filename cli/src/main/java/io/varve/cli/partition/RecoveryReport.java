@@ -51,6 +51,13 @@ final class RecoveryReport {
                             ? "To elect it, run `varve partition recover %s --from %d`.\n".formatted(name(plan), node)
                             : "");
         }
+        String damaged = nodes(
+                List.of(plan), replica -> replica.getState() == RecoveryReplicaState.RECOVERY_REPLICA_STATE_DAMAGED);
+        if (!damaged.isEmpty() && plan.getReplicasList().stream().anyMatch(RecoveryReport::isAvailable)) {
+            return "No replica is recommended while the log on " + damaged
+                    + " is damaged, because it may have the most records.\n"
+                    + "Run this command again in a few seconds. To give that log up, elect another replica with --from.\n";
+        }
         String silent = nodes(
                 List.of(plan), replica -> replica.getState() == RecoveryReplicaState.RECOVERY_REPLICA_STATE_SILENT);
         return silent.isEmpty()

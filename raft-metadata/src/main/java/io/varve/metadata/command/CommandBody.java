@@ -290,7 +290,8 @@ public sealed interface CommandBody {
     /**
      * @param replicas node ids, the preferred leader first; empty to cancel the reassignment in progress
      * @param bytesPerSecond the throttle, which all of a leader's reassigned partitions share; 0 for no limit
-     * @param partitionEpoch for {@link MoveKind#HEALING}, the epoch on which the decision was based; otherwise 0
+     * @param partitionEpoch for {@link MoveKind#HEALING}, the epoch on which the decision was based; for the controller's report of a scrub,
+     *     the current one (H10); otherwise 0
      */
     record PartitionToMove(
             UUID topicId,
