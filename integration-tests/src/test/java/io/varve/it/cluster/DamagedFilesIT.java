@@ -75,9 +75,7 @@ class DamagedFilesIT {
         int leader = leader(first);
         rotSegment("segment of a follower", leader % 3 + 1, first);
         TopicPartition second = cluster.load().partitions().get(1);
-        int before = leader(second);
-        rotSegment("segment of the leader", before, second);
-        assertThat(leader(second)).isNotEqualTo(before);
+        rotSegment("segment of the leader", leader(second), second);
         TopicPartition third = cluster.load().partitions().get(2);
         for (String kind : List.of(".index", ".timeindex")) {
             awaitTrue(kind, () -> files(2, third, kind).size() > 1);
@@ -101,7 +99,7 @@ class DamagedFilesIT {
             byte[] flipped = flip(file, 40);
             made(name, () -> !Arrays.equals(Files.readAllBytes(file), flipped));
         }
-        assertPromisesKept(2);
+        assertPromisesKept();
     }
 
     @Test
@@ -113,7 +111,7 @@ class DamagedFilesIT {
         TopicPartition third = cluster.load().partitions().get(2);
         awaitTrue("a producer snapshot", () -> !files(node, third, ".producers").isEmpty());
         assertThat(cluster.nodes().stop(node)).isZero();
-        flip(files(node, first, ".log").get(0), 200);
+        Condition firstRepaired = damage(files(node, first, ".log").get(0), 200);
         restartAndRepair(
                 node,
                 List.of(
@@ -121,13 +119,13 @@ class DamagedFilesIT {
                         files(node, third, ".producers").get(0),
                         shared(node, "catalogue"),
                         shared(node, "checkpoints")));
-        made("first .log", () -> !damaged(node, first).isEmpty());
+        made("first .log", firstRepaired);
         cluster.view().awaitInSync();
         assertThat(cluster.nodes().stop(node)).isZero();
         List<Path> segments = files(node, second, ".log");
-        flip(segments.get(segments.size() - 1), 200);
+        Condition lastRepaired = damage(segments.get(segments.size() - 1), 200);
         restartAndRepair(node, List.of(files(node, third, ".timeindex").get(0), shared(node, "epochs")));
-        made("last .log", () -> !damaged(node, second).isEmpty());
+        made("last .log", lastRepaired);
         cluster.view().awaitInSync();
         assertThat(cluster.nodes().stop(node)).isZero();
         Path meta = cluster.nodes().files(node).dataDirectory().resolve("meta.properties");
@@ -142,7 +140,7 @@ class DamagedFilesIT {
         cluster.nodes().kill(node);
         cluster.nodes().launch(node);
         cluster.nodes().awaitReady();
-        assertPromisesKept(2);
+        assertPromisesKept();
     }
 
     private Path shared(int node, String name) {
@@ -169,49 +167,37 @@ class DamagedFilesIT {
     void shouldServeOtherCopyWhenReaderMeetsRot() throws IOException {
         start(Map.of("topic.default.segment.bytes", 65_536, "scrub.bytes.per.second", 0, "tail.cache.bytes", 0));
         TopicPartition partition = cluster.load().partitions().get(0);
-        int before = leader(partition);
-        flip(files(before, partition, ".log").get(0), 5000);
+        Condition repaired = damage(files(leader(partition), partition, ".log").get(0), 5000);
         Map<TopicPartition, List<ConsumedRecord>> read = ReadBack.all(cluster.client(), Set.of(partition));
         assertThat(read.get(partition)).isNotEmpty();
-        made("met by a reader", () -> !damaged(before, partition).isEmpty());
+        made("met by a reader", repaired);
         cluster.view().awaitInSync();
-        assertThat(leader(partition)).isNotEqualTo(before);
-        assertPromisesKept(1);
+        assertPromisesKept();
     }
 
     private void rotSegment(String what, int node, TopicPartition partition) throws IOException {
-        flip(files(node, partition, ".log").get(0), 3000);
-        made(what, () -> !damaged(node, partition).isEmpty());
+        made(what, damage(files(node, partition, ".log").get(0), 3000));
         cluster.view().awaitInSync();
     }
 
-    private void assertPromisesKept(int copied) throws IOException {
+    private void assertPromisesKept() throws IOException {
         cluster.judge().assertPromisesKept(SEED);
-        int aside = 0;
         for (int node : cluster.nodes().ids()) {
-            try (Stream<Path> logs =
-                    Files.list(cluster.nodes().files(node).dataDirectory().resolve("logs"))) {
-                aside += (int)
-                        logs.filter(log -> log.toString().endsWith(".damaged")).count();
-            }
+            assertThat(shared(node, "logs"))
+                    .as("a repair patches a log, and sets none aside")
+                    .isDirectoryNotContaining("glob:**.damaged");
         }
-        assertThat(aside).as("logs that were copied anew").isEqualTo(copied);
     }
 
     private int leader(TopicPartition partition) {
         return cluster.view().leaders().getOrDefault(partition, 0);
     }
 
-    /** What was set aside of a partition on a node. */
-    private List<Path> damaged(int node, TopicPartition partition) throws IOException {
-        Path log = cluster.log(node, partition);
-        try (Stream<Path> logs = Files.list(log.resolveSibling("."))) {
-            return logs.filter(each -> {
-                        String name = String.valueOf(each.getFileName());
-                        return name.startsWith(log.getFileName() + ".") && name.endsWith(".damaged");
-                    })
-                    .toList();
-        }
+    /** Flips a bit of a segment, and returns the condition that the segment has its original bytes up to there again. */
+    private static Condition damage(Path segment, int position) throws IOException {
+        byte[] intact = Arrays.copyOf(Files.readAllBytes(segment), position + 1);
+        flip(segment, position);
+        return () -> Arrays.equals(Arrays.copyOf(Files.readAllBytes(segment), position + 1), intact);
     }
 
     private List<Path> files(int node, TopicPartition partition, String suffix) throws IOException {
