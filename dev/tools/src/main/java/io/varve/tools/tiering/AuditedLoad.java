@@ -43,14 +43,14 @@ final class AuditedLoad {
     private final List<Thread> threads = new ArrayList<>();
     private volatile boolean stopped;
 
-    /** Starts writing about this many records of 1 KiB per second. */
-    AuditedLoad(String servers, int rate, long seed) {
+    /** Starts writing about this many records of 1 KiB per second, and 30% of that to each further topic. */
+    AuditedLoad(String servers, int rate, long seed, List<String> furtherTopics) {
         this.servers = servers;
         numbers.set(Math.floorMod(seed, 1_000_000) * 1_000_000_000L); // Two loads never write the same value.
         int share = Math.max(1, rate * ROUND_MILLIS / 1_000 / 10);
         Random plain = new Random(seed);
         Random transactional = new Random(seed + 1);
-        repeat(() -> writePlain(share, plain));
+        repeat(() -> writePlain(share, plain, furtherTopics));
         repeat(() -> writeTransactions(share, transactional));
         repeat(this::bill);
     }
@@ -98,13 +98,14 @@ final class AuditedLoad {
         return new KafkaProducer<>(all, new StringSerializer(), new StringSerializer());
     }
 
-    private void writePlain(int share, Random random) throws InterruptedException {
+    private void writePlain(int share, Random random, List<String> furtherTopics) throws InterruptedException {
         var producer = producer(Map.of());
         try {
             var committed = new AtomicReference<>(Outcome.COMMITTED);
             while (!stopped) {
                 send(producer, PLAIN, 6 * share, random, committed);
                 send(producer, COMPACTED, share / 2, random, committed);
+                furtherTopics.forEach(topic -> send(producer, topic, 3 * share, random, committed));
                 Thread.sleep(ROUND_MILLIS);
             }
             producer.flush();

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * alter TOPIC CONFIG=VALUE...
  * create-on-1 TOPIC PARTITIONS CONFIG=VALUE...         with one replica, on node 1
  * move TOPIC NODE                          reassigns partition 0
- * write RATE SEED, write-stop, write-abandon, resume   see {@link AuditedLoad}
+ * write RATE SEED TOPIC..., write-stop, write-abandon, resume   see {@link AuditedLoad}
  * written TOPIC PARTITION                  the offset and the number of each acknowledged record
  * verify GRPC SOURCE TOPIC UNTIL_MS, look-up GRPC      see {@link Readers}
  * paced TOPIC RATE RECORDS                 see {@link Timings}, as for the next three, which read only remote offsets
@@ -76,7 +76,7 @@ final class TieringClients {
             case "create-on-1" -> createOnNode1(admin, words.get(0), number(words, 1), MirrorClients.settings(words));
             case "move" -> move(admin, words.get(0), number(words, 1));
             case "write" -> {
-                load = new AuditedLoad(servers, number(words, 0), number(words, 1));
+                load = new AuditedLoad(servers, number(words, 0), number(words, 1), words.subList(2, words.size()));
                 yield true;
             }
             case "write-stop", "write-abandon" -> load().stop(command.equals("write-abandon"));
