@@ -52,7 +52,7 @@ def write_until(stopped: threading.Event, port: int) -> list[str]:
     """Returns the error of each write. It never retries, so even a change of the leader is a failure."""
     kafka, errors = Kafka(port, "damage-run"), []
     with kafka.socket, kafka.stream:
-        while not stopped.wait(0.02):
+        while not stopped.wait(0.1):  # Faster writes would keep the nodes from looking idle.
             errors.append(kafka.produce(TOPIC, [(batch([(b"during the repair", None)]), [0])])[0].get(0, ""))
     return errors
 
