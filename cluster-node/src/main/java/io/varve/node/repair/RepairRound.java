@@ -210,7 +210,24 @@ final class RepairRound {
         }
         refusal = hole.equals(refused) ? hole.detail() : refusal;
         missing.put(hole.baseOffset(), new Missing(hole.isStartSnapshot() ? 0 : missingEnd, List.copyOf(unreachable)));
-        nextHole();
+        passIfDeleted(hole);
+    }
+
+    /** H8: if the leader has deleted the hole's offsets, only its producer state lets this log's start offset follow. */
+    private void passIfDeleted(Hole hole) {
+        int leader = state.leader();
+        if (!state.hasLeader() || leader == node.peers().self() || unreachable.contains(leader)) {
+            nextHole();
+            return;
+        }
+        Hole snapshot = new Hole(hole.baseOffset(), hole.baseOffset(), hole.detail());
+        then(read(leader, snapshot).exceptionally(failure -> unanswered(leader, failure)), response -> {
+            if (!response.getProducers().isEmpty() && response.getProducersOffset() > hole.baseOffset()) {
+                restore(response);
+            } else {
+                nextHole();
+            }
+        });
     }
 
     private boolean abandonStartSnapshot() throws LogException {
