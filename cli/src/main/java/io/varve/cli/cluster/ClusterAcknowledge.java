@@ -108,6 +108,9 @@ final class ClusterAcknowledge extends ReportCommand {
         if (notice.getKnownLostRecords() > 0) {
             return "at least " + Units.grouped(notice.getKnownLostRecords());
         }
+        if (notice.getAbandonedOffsets() > 0 && !notice.getLostAllReplicas()) {
+            return Units.grouped(notice.getAbandonedOffsets()) + " abandoned offsets";
+        }
         return notice.getLostAllReplicas() ? "all: no replica's disk is left" : "unknown";
     }
 }
