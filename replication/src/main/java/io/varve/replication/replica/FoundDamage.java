@@ -131,7 +131,7 @@ public final class FoundDamage {
         return !holes.isEmpty() && holes.get(holes.size() - 1).endOffset() > current.leader.highWatermark();
     }
 
-    /** Returns whether this leader has been stuck for too long, and another ISR member can lead. */
+    /** Returns whether this leader has been stuck for too long, and another replica can lead. */
     boolean mustResign() {
         if (!isStuck()) {
             stuckEpoch = 0;
@@ -141,9 +141,12 @@ public final class FoundDamage {
             stuckEpoch = current.leaderEpoch();
             stuckNanos = current.nowNanos;
         }
-        return current.nowNanos - stuckNanos >= RESIGN_NANOS
-                && current.metadata != null
-                && hasOther(current.metadata.isr());
+        return current.nowNanos - stuckNanos >= RESIGN_NANOS && hasOtherCopy();
+    }
+
+    /** Returns whether a resignation must also leave the ELR, from which this replica would be elected again for its longer log (H9). */
+    boolean isAloneInIsr() {
+        return current.metadata != null && !hasOther(current.metadata.isr());
     }
 
     /** Returns the description of the damage, or the given text if there is none. */

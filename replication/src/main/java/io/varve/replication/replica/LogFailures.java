@@ -117,6 +117,14 @@ final class LogFailures {
         }
     }
 
+    /** H7, H8: gives up the epoch because of a hole. */
+    void resignForDamage(String detail) {
+        RejectReason reason = RejectReason.KAFKA_STORAGE_ERROR;
+        markResigned(reason, detail);
+        resignation.markResigned(current.leaderEpoch(), reason, detail, damage.isAloneInIsr());
+        resignation.report(current.leaderEpoch(), false, current.nowNanos);
+    }
+
     private void markResigned(RejectReason reason, String detail) {
         current.role = Role.RESIGNED;
         current.problem = "the leader resigned from epoch " + current.leaderEpoch() + ": " + reason + ", " + detail;

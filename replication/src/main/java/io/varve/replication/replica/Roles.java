@@ -324,7 +324,7 @@ final class Roles {
         if (damage.mustResign()) { // H7, H8
             String why = damage.orElse("its log is damaged");
             current.endLeader(follower, RejectReason.KAFKA_STORAGE_ERROR, why);
-            failures.resign(RejectReason.KAFKA_STORAGE_ERROR, why);
+            failures.resignForDamage(why);
         }
     }
 
