@@ -40,9 +40,12 @@ public final class ReplicaRepair {
         });
     }
 
-    /** Returns the producer state as of {@code offset}, or of the log start offset if that is higher. It is empty unless that is committed here. */
-    public CompletableFuture<Optional<ProducerSnapshot>> donateProducers(long offset) {
-        if (offset > shell.publishedHighWatermark()) {
+    /** Returns the producer state as of {@code offset}, or of the log start offset if that is higher. It is empty unless that is committed here,
+     * or this log has it in the same leader epoch: after a restart, the high watermark may be stale. */
+    public CompletableFuture<Optional<ProducerSnapshot>> donateProducers(long offset, int leaderEpoch) {
+        PartitionLog log = shell.tiers.log();
+        boolean hasSamePrefix = offset < log.writtenEndOffset() && log.epochAt(offset) == leaderEpoch; // I5
+        if (offset > shell.publishedHighWatermark() && !hasSamePrefix) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
         return CompletableFuture.supplyAsync(loop::nowMillis, loop::post)

@@ -27,7 +27,7 @@ public record Donor(RepairNode node) {
     public CompletableFuture<RepairReadResponse> read(RepairReadRequest request) {
         LogId id = id(request.getTopicId(), request.getPartition());
         if (request.getOffset() == request.getEndOffset()) {
-            return producers(id, request.getOffset());
+            return producers(id, request.getOffset(), request.getLeaderEpoch());
         }
         return node.onDisk(() -> readFiles(id, request))
                 .thenCompose(found -> node.replicas()
@@ -77,7 +77,7 @@ public record Donor(RepairNode node) {
                 .orElse(0);
     }
 
-    private CompletableFuture<RepairReadResponse> producers(LogId id, long offset) {
+    private CompletableFuture<RepairReadResponse> producers(LogId id, long offset, int leaderEpoch) {
         PartitionLog log = node.directory().find(id).orElse(null);
         if (log == null || log.holes().stream().anyMatch(Hole::isStartSnapshot)) {
             return CompletableFuture.completedFuture(RepairReadResponse.getDefaultInstance());
@@ -88,7 +88,7 @@ public record Donor(RepairNode node) {
                     new LogException(LogException.Kind.CLOSED, "log " + id + " is not in service"));
         }
         return replica.repair()
-                .donateProducers(offset)
+                .donateProducers(offset, leaderEpoch)
                 .thenApply(found -> found.map(snapshot -> RepairReadResponse.newBuilder()
                                 .setProducers(UnsafeByteOperations.unsafeWrap(snapshot.state()))
                                 .setProducersOffset(snapshot.endOffset())

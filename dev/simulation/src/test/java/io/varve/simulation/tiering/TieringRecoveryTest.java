@@ -14,6 +14,7 @@ import io.varve.simulation.run.SeedRun;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongFunction;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -24,12 +25,20 @@ class TieringRecoveryTest {
 
     @Test
     void shouldUploadACompactedTopicToANewPrefixAfterItLostUploadedRecords() {
-        runUntil("conflicts resolved by a new prefix", 22, TieringRecoveryTest::blackoutWithBitFlips);
+        runUntil(
+                "conflicts resolved by a new prefix",
+                26,
+                seed -> blackout(List.of(fault(8_998, FaultClass.DISK_SWAP, List.of(1), 100, 0))));
     }
 
     @Test
     void shouldRecoverTheOtherPartitionsWhenABlackoutLeavesOnlyADamagedCopy() {
         runUntil("partition recoveries exempted", 30, TieringRecoveryTest::blackoutWithBitFlips);
+    }
+
+    @Test
+    void shouldRestoreTheProducerStateFromAReplicaWithAStaleHighWatermark() { // H5, I18
+        runUntil("partition recoveries exempted", 233, TieringRecoveryTest::blackoutWithBitFlips);
     }
 
     /** Node 1 expires records while the store hangs, and the clock of the next leader is behind (O8). */
@@ -42,16 +51,20 @@ class TieringRecoveryTest {
         runUntil("conflicts resolved by a trim", 5, seed -> faults);
     }
 
-    /** Node 1 flushes for longest, so its damaged logs tend to be elected. */
     private static List<Fault> blackoutWithBitFlips(long seed) {
+        return blackout(LongStream.range(0, 6)
+                .mapToObj(flip -> fault(8_999, FaultClass.BIT_ROT, List.of(1), 0, seed * 1_000 + flip * 7))
+                .toList());
+    }
+
+    /** Node 1 flushes for longest, so it has the most records when these faults hit it. */
+    private static List<Fault> blackout(List<Fault> justBefore) {
         List<Fault> faults = new ArrayList<>();
         for (int node = 1; node <= 3; node++) {
             long fromMillis = node == 1 ? 8_500 : 7_000;
             faults.add(fault(fromMillis, FaultClass.FLUSH_STALL, List.of(node), 9_001 - fromMillis, 0));
         }
-        for (long flip = 0; flip < 6; flip++) {
-            faults.add(fault(8_999, FaultClass.BIT_ROT, List.of(1), 0, seed * 1_000 + flip * 7));
-        }
+        faults.addAll(justBefore);
         faults.add(fault(9_000, FaultClass.POWER_LOSS, List.of(1, 2, 3), 100, 0));
         return faults;
     }
