@@ -16,9 +16,29 @@ public final class LogReading {
 
     /** Every batch, each CRC computed anew. */
     public static List<BatchSeen> written(PartitionLog log, ByteBufAllocator allocator) throws LogException {
+        return writtenFrom(log, log.logStartOffset(), allocator);
+    }
+
+    /** Returns the batches after the last damaged one. */
+    public static List<BatchSeen> intactTail(PartitionLog log, ByteBufAllocator allocator) {
+        List<BatchSeen> tail = List.of();
+        try {
+            for (long end = log.writtenEndOffset();
+                    end > log.logStartOffset();
+                    end = tail.get(0).baseOffset()) {
+                tail = writtenFrom(log, end - 1, allocator);
+            }
+        } catch (LogException e) {
+            // The tail begins after this batch.
+        }
+        return tail;
+    }
+
+    private static List<BatchSeen> writtenFrom(PartitionLog log, long offset, ByteBufAllocator allocator)
+            throws LogException {
         List<BatchSeen> all = new ArrayList<>();
         long end = log.writtenEndOffset();
-        long at = log.logStartOffset();
+        long at = offset;
         while (at < end) {
             ByteBuf bytes = log.read(at, READ_BYTES, end, allocator);
             try {

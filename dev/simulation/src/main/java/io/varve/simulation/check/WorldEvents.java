@@ -35,7 +35,12 @@ public interface WorldEvents {
      * The replica's disk is known to rot, so nobody can say what it would give back: it counts as holding what it held below {@code endOffset}, which is 0
      * when it gave that up.
      */
-    void rotted(int node, LogId id, long endOffset);
+    default void rotted(int node, LogId id, long endOffset) {
+        rotted(node, id, endOffset, List.of());
+    }
+
+    /** @param tail the last batches of the log, as far as they can be read */
+    void rotted(int node, LogId id, long endOffset, List<BatchSeen> tail);
 
     /** The node has a replica, found on its disk or made anew, whose log ends at {@code endOffset}. */
     void opened(int node, LogId id, long endOffset);

@@ -196,7 +196,11 @@ final class ReplicaWatch implements ReplicaProbe {
 
     private void tellRecovered(PartitionLog log) {
         if (host.hasRot() && !isReadable(log)) {
-            events.rotted(node, log.id(), log.damage().isPresent() ? 0 : log.writtenEndOffset());
+            events.rotted(
+                    node,
+                    log.id(),
+                    log.damage().isPresent() ? 0 : log.writtenEndOffset(),
+                    LogReading.intactTail(log, HEAP));
             return;
         }
         try {
