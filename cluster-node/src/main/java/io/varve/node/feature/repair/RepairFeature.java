@@ -2,6 +2,7 @@
 package io.varve.node.feature.repair;
 
 import io.varve.grpc.call.ServiceBinder;
+import io.varve.loop.BoundedPool;
 import io.varve.loop.Loop;
 import io.varve.node.feature.Feature;
 import io.varve.node.feature.FeatureContext;
@@ -15,6 +16,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,6 +26,9 @@ import org.slf4j.LoggerFactory;
 public final class RepairFeature implements Feature {
     private static final Logger LOG = LoggerFactory.getLogger(RepairFeature.class);
     private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(30);
+
+    /** Producers may wait for a repair, so it shares no threads with the consumers of a backlog. Each caller has one task at a time. */
+    private final Executor disk = BoundedPool.of("repair-io", 4, Integer.MAX_VALUE);
 
     private final FeatureContext node;
     private final Supplier<DataDirectory> directory;
@@ -48,7 +53,7 @@ public final class RepairFeature implements Feature {
                 node::image,
                 id -> Optional.ofNullable(node.replica(id.topicId(), id.partition())),
                 node.router().peers(),
-                node.backlogReads());
+                disk);
         loop = node.loops().open("repair", () -> {}, failure -> FeatureContext.failed("a repair", failure));
         HoleRepair started = new HoleRepair(resources, loop);
         repair = started;
