@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.feature.repair;
 
+import io.varve.broker.error.BrokerException;
 import io.varve.grpc.call.ServiceBinder;
 import io.varve.loop.BoundedPool;
 import io.varve.loop.Loop;
@@ -11,7 +12,9 @@ import io.varve.node.repair.HoleRepair;
 import io.varve.node.repair.RepairNode;
 import io.varve.node.repair.ReplacedLogs;
 import io.varve.proto.internal.v1.RepairServiceGrpc;
+import io.varve.proto.v1.ErrorReason;
 import io.varve.storage.DataDirectory;
+import io.varve.storage.LogException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -59,13 +62,22 @@ public final class RepairFeature implements Feature {
         repair = started;
         Donor donor = new Donor(resources);
         node.serve(new ServiceBinder(RepairServiceGrpc.getServiceDescriptor(), node.calls())
-                .peer(RepairServiceGrpc.getRepairReadMethod(), donor::read)
-                .peer(RepairServiceGrpc.getScrubReplicaMethod(), donor::scrub)
+                .peer(RepairServiceGrpc.getRepairReadMethod(), request -> reported(donor.read(request)))
+                .peer(RepairServiceGrpc.getScrubReplicaMethod(), request -> reported(donor.scrub(request)))
                 .peer(
                         RepairServiceGrpc.getDescribeHolesMethod(),
                         request -> CompletableFuture.supplyAsync(() -> started.describe(request), node.calls())));
         ReplacedLogs replaced = new ReplacedLogs(resources, () -> node.disk().refusal() != null);
         node.every("deleting replaced logs", SWEEP_INTERVAL, () -> sweep(replaced));
+    }
+
+    /** A donor's log may itself be damaged or closed, which the caller expects. */
+    private static <T> CompletableFuture<T> reported(CompletableFuture<T> answer) {
+        return answer.exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                BrokerException.unwrap(failure) instanceof LogException known
+                        ? new BrokerException(
+                                ErrorReason.ERROR_REASON_KAFKA_STORAGE_ERROR, String.valueOf(known.getMessage()))
+                        : failure));
     }
 
     /** Only a node with a lease knows that its metadata is up to date. */
