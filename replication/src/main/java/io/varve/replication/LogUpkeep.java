@@ -153,6 +153,15 @@ final class LogUpkeep {
                 : CompletableFuture.completedFuture(Optional.empty());
     }
 
+    /** See {@link Partition#stableLog}. */
+    Optional<StableLog> stableLog() {
+        Leader leader = replica.leader();
+        long horizonMax = leader == null ? Long.MAX_VALUE : leader.slowestCopyEndOffset(loop.nowNanos());
+        return replica.producers()
+                .map(states -> new StableLog(
+                        tiers.compactionLimit(replica.lastStableOffset()), states.producerIds(), horizonMax));
+    }
+
     /** H8: saves the producer state while it is known, so that no later replay has to pass the hole. */
     void holeFound() {
         if (isActive()) {

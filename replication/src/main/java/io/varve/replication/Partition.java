@@ -371,9 +371,7 @@ public final class Partition {
 
     /** Returns what a compaction pass may rely on, on a leader or a follower (T19). It is empty while the producer state is unknown. */
     public CompletableFuture<Optional<StableLog>> stableLog() {
-        return ask(() -> replica.producers()
-                .map(states ->
-                        new StableLog(shell.tiers.compactionLimit(replica.lastStableOffset()), states.producerIds())));
+        return ask(() -> shell.upkeep().stableLog());
     }
 
     /** Reports that compaction has removed all aborted records below {@code offset}, so that their ranges can be dropped (T18). */

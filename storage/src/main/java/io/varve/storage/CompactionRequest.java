@@ -13,6 +13,7 @@ import java.util.function.LongPredicate;
  * @param keyMapBytes the heap that the key map may use, see {@link CompactionPass}
  * @param keysMax the number of keys that the map holds; it is lowered to what fits into {@code keyMapBytes}
  * @param space the disk space that the pass may use
+ * @param horizonMax the pass removes no tombstone or marker that would raise the tombstone horizon above it (H12)
  */
 public record CompactionRequest(
         long nowMillis,
@@ -21,7 +22,8 @@ public record CompactionRequest(
         LongPredicate isKnownProducer,
         long keyMapBytes,
         long keysMax,
-        CompactionSpace space) {
+        CompactionSpace space,
+        long horizonMax) {
     /** The smallest key map, which has room for the keys of any batch of ordinary size. */
     public static final long KEY_MAP_BYTES_MIN = 64 << 10;
 
@@ -54,7 +56,8 @@ public record CompactionRequest(
                 isKnownProducer,
                 keyMapBytes,
                 Long.MAX_VALUE,
-                CompactionSpace.UNLIMITED);
+                CompactionSpace.UNLIMITED,
+                Long.MAX_VALUE);
     }
 
     /** Creates a request without a replica's state. Every producer counts as known, and the pass finds open transactions only in the log. */
@@ -65,11 +68,16 @@ public record CompactionRequest(
     /** Returns this request with a smaller key map, so that a simulation's few keys overflow it. */
     public CompactionRequest withKeysMax(long value) {
         return new CompactionRequest(
-                nowMillis, highWatermark, lastStableOffset, isKnownProducer, keyMapBytes, value, space);
+                nowMillis, highWatermark, lastStableOffset, isKnownProducer, keyMapBytes, value, space, horizonMax);
     }
 
     public CompactionRequest withSpace(CompactionSpace value) {
         return new CompactionRequest(
-                nowMillis, highWatermark, lastStableOffset, isKnownProducer, keyMapBytes, keysMax, value);
+                nowMillis, highWatermark, lastStableOffset, isKnownProducer, keyMapBytes, keysMax, value, horizonMax);
+    }
+
+    public CompactionRequest withHorizonMax(long value) {
+        return new CompactionRequest(
+                nowMillis, highWatermark, lastStableOffset, isKnownProducer, keyMapBytes, keysMax, space, value);
     }
 }

@@ -295,7 +295,8 @@ public final class Compactor {
                             stable.lastStableOffset(),
                             id -> Arrays.binarySearch(producerIds, id) >= 0,
                             keyMapBytes)
-                    .withSpace(disk);
+                    .withSpace(disk)
+                    .withHorizonMax(stable.horizonMax());
         });
     }
 

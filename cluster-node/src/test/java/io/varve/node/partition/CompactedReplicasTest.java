@@ -130,6 +130,35 @@ class CompactedReplicasTest {
         assertThat(read(0)).as("no record is left without its marker").isEqualTo(latest(history.visible()));
     }
 
+    @Test
+    void shouldKeepTombstonesAndMarkersUntilACopyThatMakesProgressHasPassedThem() throws Exception {
+        random = new Random(1);
+        start(2, 0);
+        Node away = replicas.node(2);
+        replicas.disconnect(away);
+        history.send(PLAIN, "deleted=old");
+        history.send(PLAIN, "kept=old");
+        history.send(PLAIN, "deleted");
+        history.send(ABORTING, "other=aborted");
+        long marker = history.end(ABORTING, false);
+        history.send(ABORTING, "other=committed");
+        history.end(ABORTING, true);
+        replicas.connect(away, 1);
+        Node leader = replicas.leader();
+        ReplicaSet.until(() -> leader.partition.stableLog().join().orElseThrow().horizonMax() == 1);
+
+        for (int pass = 0; pass < 3; pass++) {
+            nowMillis += RETENTION_MILLIS;
+            leader.compact(nowMillis);
+        }
+        assertThat(leader.log.compactedEndOffset()).isGreaterThan(marker);
+        assertThat(leader.log.tombstoneHorizon()).isZero();
+
+        replicas.disconnect(away); // A follower that has stopped holds nothing back.
+        leader.compact(nowMillis);
+        assertThat(leader.log.tombstoneHorizon()).isGreaterThan(marker);
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shouldNotServeAbortedRecordsFromTheTailCacheAfterCompactionRemovedThem(boolean isReplayed) throws Exception {

@@ -18,6 +18,8 @@ final class FollowerPace {
     private long flushSinceNanos;
     private long lastAliveNanos;
     private long ackDelayNanos;
+    private long ackedEndOffset = -1;
+    private long ackedNanos; // when that offset last changed
     private boolean hadFlushStall;
     private long lastUnstableNanos; // when it was last stalled, lagging or unavailable
 
@@ -59,6 +61,10 @@ final class FollowerPace {
     /** Notes an acknowledgement up to {@code countedEndOffset}, which is written or flushed depending on the topic's durability. */
     void acknowledged(long countedEndOffset, boolean hasAdvanced, boolean isAtLogEnd, long nowNanos) {
         lastAliveNanos = nowNanos;
+        if (countedEndOffset != ackedEndOffset) {
+            ackedEndOffset = countedEndOffset;
+            ackedNanos = nowNanos;
+        }
         if (hasAdvanced || !flushDue) {
             flushSinceNanos = nowNanos;
         }
@@ -114,6 +120,11 @@ final class FollowerPace {
     void joined(long nowNanos) {
         caughtUpAt(nowNanos);
         hadFlushStall = false;
+    }
+
+    /** Returns the acknowledged end offset, or {@link Long#MAX_VALUE} if it has not changed for the longest lag that the ISR allows. */
+    long progressingEndOffset(long nowNanos) {
+        return ackedEndOffset >= 0 && nowNanos - ackedNanos <= bounds.lagNanosMax() ? ackedEndOffset : Long.MAX_VALUE;
     }
 
     boolean isLagging(long nowNanos) {

@@ -381,6 +381,15 @@ public final class Leader {
         return followers.views();
     }
 
+    /** H12: returns the lowest end offset among the followers that are making progress, or {@link Long#MAX_VALUE}. */
+    public long slowestCopyEndOffset(long nowNanos) {
+        return followers.all().stream()
+                .filter(FollowerSession::isStreaming)
+                .mapToLong(follower -> follower.pace.progressingEndOffset(nowNanos))
+                .min()
+                .orElse(Long.MAX_VALUE);
+    }
+
     public List<RejoinWait> rejoinWaits(long nowNanos) {
         return isrChanges.rejoinWaits(nowNanos);
     }

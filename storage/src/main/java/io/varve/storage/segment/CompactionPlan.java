@@ -49,15 +49,16 @@ record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil, l
     /** Returns the plan of the requested pass, or empty if no pass is due. */
     static Optional<CompactionPlan> find(LogState state, CompactionRequest request) {
         long stableOffset = Math.min(request.lastStableOffset(), request.highWatermark());
-        return find(state, request.nowMillis(), stableOffset, request.space().isFull());
+        return find(state, request.nowMillis(), stableOffset, request.space().isFull(), request.horizonMax());
     }
 
     /** Returns the plan of the next pass on a disk that is not full, or empty if no pass is due. */
     static Optional<CompactionPlan> find(LogState state, long now, long stableOffset) {
-        return find(state, now, stableOffset, false);
+        return find(state, now, stableOffset, false, Long.MAX_VALUE);
     }
 
-    private static Optional<CompactionPlan> find(LogState state, long now, long stableOffset, boolean isDiskFull) {
+    private static Optional<CompactionPlan> find(
+            LogState state, long now, long stableOffset, boolean isDiskFull, long horizonMax) {
         CompactionSettings settings = state.settings().compaction();
         CompactionMark mark = state.compaction.mark();
         if (!settings.enabled()
@@ -84,14 +85,12 @@ record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil, l
         }
         double minDirtyRatio = isDiskFull ? 0 : settings.minDirtyRatio(); // H16
         boolean dirtyEnough = dirtyBytes > 0 && dirtyBytes >= minDirtyRatio * ((double) cleanBytes + dirtyBytes);
-        boolean due = dirtyEnough
-                || overdue
-                || now >= state.markersDueMillis
-                || mark.hasExpiredTombstone(now, settings.deleteRetentionMillis());
-        if (clean.isEmpty() || !due) {
+        long until = clean.isEmpty() ? 0 : clean.get(clean.size() - 1).endOffset();
+        boolean hasExpired =
+                now >= state.markersDueMillis || mark.hasExpiredTombstone(now, settings.deleteRetentionMillis());
+        if (clean.isEmpty() || !(dirtyEnough || overdue || (hasExpired && horizonMax >= until))) { // H12
             return Optional.empty();
         }
-        long until = clean.get(clean.size() - 1).endOffset();
         long start = Math.max(clean.get(0).baseOffset(), state.offsets.start());
         long from = Math.min(Math.max(mark.compactedTo(), start), until);
         return Optional.of(new CompactionPlan(List.copyOf(clean), from, until, dirtyBytes));

@@ -54,6 +54,7 @@ final class LogCompaction implements CompactionPass {
     private final TransactionOutcomes outcomes;
     private final KeySearch keys;
     private final int truncationStamp;
+    private final long horizonMax;
     private Phase phase = Phase.PRODUCERS;
     private @Nullable LogRewrite rewrite;
     private long headerBytesRead;
@@ -65,6 +66,7 @@ final class LogCompaction implements CompactionPass {
         this.reads = reads;
         this.plan = plan;
         space = request.space();
+        horizonMax = request.horizonMax();
         truncationStamp = state.offsets.truncationStamp();
         mark = state.compaction.mark();
         // A marker that a truncation or a power loss could remove decides nothing.
@@ -130,7 +132,7 @@ final class LogCompaction implements CompactionPass {
     private void findKeys(long maxBytes, long nowMillis) throws IOException {
         if (keys.advance(maxBytes)) {
             var rules = new SegmentFilter.Rules(
-                    keys.endOffset(), producers, outcomes, mark, nowMillis, retentionMillis(), true);
+                    keys.endOffset(), producers, outcomes, mark, nowMillis, retentionMillis(), horizonMax);
             rewrite = new LogRewrite(state, writer, reads, plan.segments(), rules, keys, space);
             phase = Phase.REWRITE;
         }
@@ -147,7 +149,8 @@ final class LogCompaction implements CompactionPass {
                 throw new LogException(
                         Kind.OUT_OF_RANGE, "log " + state.id + " was truncated or reset during compaction");
             }
-            state.markersDueMillis = segments.markersDueMillis();
+            long stillDueMillis = horizonMax < keys.endOffset() ? state.markersDueMillis : Long.MAX_VALUE; // H12
+            state.markersDueMillis = Math.min(stillDueMillis, segments.markersDueMillis());
         }
         phase = Phase.DONE;
         LOG.debug("log {}: compacted: {}", state.id, report());

@@ -21,7 +21,7 @@ final class SegmentFilter {
     /**
      * The inputs that decide whether a record is retained.
      *
-     * @param mayExpire false if tombstones and markers must stay, whatever their age
+     * @param horizonMax a tombstone or marker whose removal needs a higher tombstone horizon stays, whatever its age
      */
     record Rules(
             long endOffset,
@@ -30,9 +30,9 @@ final class SegmentFilter {
             CompactionMark mark,
             long nowMillis,
             long retention,
-            boolean mayExpire) {
+            long horizonMax) {
         Rules withoutExpiry() {
-            return new Rules(endOffset, producers, outcomes, mark, nowMillis, retention, false);
+            return new Rules(endOffset, producers, outcomes, mark, nowMillis, retention, 0);
         }
     }
 
@@ -99,7 +99,7 @@ final class SegmentFilter {
         // T20: a marker can outlast later ones. The horizon must rise even then, because a leader restarts the copy of
         // a follower that it has reset only if the horizon changes.
         long horizon = Math.max(BatchHeader.nextOffset(batch, at), rules.mark.tombstoneHorizon() + 1);
-        boolean mayRemove = rules.mayExpire && horizon <= rules.endOffset;
+        boolean mayRemove = horizon <= Math.min(rules.horizonMax, rules.endOffset);
         ByteBuffer marker = markers.rewrite(batch, at, last, mayRemove, rules.nowMillis);
         markersChanged |= marker == null || BatchHeader.crc(marker, 0) != BatchHeader.crc(batch, at);
         if (marker == null) {
@@ -154,7 +154,7 @@ final class SegmentFilter {
         }
         boolean superseded = isSuperseded.test(record);
         boolean expired = !superseded
-                && rules.mayExpire
+                && offset < rules.horizonMax
                 && record.isTombstone()
                 && rules.mark.isTombstoneExpired(offset, rules.nowMillis, rules.retention);
         if (expired) {

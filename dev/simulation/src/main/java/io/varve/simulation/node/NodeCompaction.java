@@ -78,7 +78,8 @@ final class NodeCompaction {
                 id -> Arrays.stream(stable.producerIds()).anyMatch(known -> known == id),
                 CompactionRequest.KEY_MAP_BYTES_MIN,
                 KEYS_MAX,
-                random.between(1, 5) == 1 ? new Room(random.between(0, 800)) : CompactionSpace.UNLIMITED);
+                random.between(1, 5) == 1 ? new Room(random.between(0, 800)) : CompactionSpace.UNLIMITED,
+                stable.horizonMax());
         long previousEndOffset = replica.log().compactedEndOffset();
         replica.log().compaction(request).ifPresentOrElse(pass -> step(replica, pass, previousEndOffset), this::pause);
     }
