@@ -271,7 +271,7 @@ public final class Controller {
      * Reports damaged or recreated replicas. Fails with {@code STALE_BROKER_EPOCH} if the node has registered again.
      *
      * <p>A retried report keeps its request id. Otherwise a late duplicate could undo the next report, and leave a healthy replica out of the ISR
-     * or a damaged one in it.
+     * or a damaged one in it. One that repeats a completed report is a new request, because a late report may have undone the first.
      *
      * @param report a {@link CommandBody.ReportDamage} or a {@link CommandBody.ReportFreshStart}
      */
@@ -283,7 +283,13 @@ public final class Controller {
             }
             command = lastReport;
         }
-        return execute(command).thenApply(r -> null);
+        return execute(command).thenAccept(r -> reported(command));
+    }
+
+    private synchronized void reported(MetadataCommand command) {
+        if (command.equals(lastReport)) {
+            lastReport = null;
+        }
     }
 
     public CompletableFuture<List<PartitionResult>> electLeaders(ElectLeaders election) {

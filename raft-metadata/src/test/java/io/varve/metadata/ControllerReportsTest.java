@@ -8,6 +8,7 @@ import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandBody.ReportDamage;
 import io.varve.metadata.command.CommandBody.ReportFreshStart;
 import io.varve.metadata.command.MetadataCommand;
+import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.ReplicaId;
 import java.util.ArrayList;
@@ -22,10 +23,11 @@ class ControllerReportsTest {
     private static final List<ReplicaId> REPLICA = List.of(new ReplicaId(new UUID(1, 1), 2));
 
     private final List<MetadataCommand> sent = new ArrayList<>();
+    private final CompletableFuture<ApplyReply> reply = new CompletableFuture<>();
     private final Controller controller = new Controller(
             command -> {
                 sent.add(command);
-                return new CompletableFuture<>();
+                return reply;
             },
             () -> MetadataImage.EMPTY,
             () -> new UUID(7, 7));
@@ -41,6 +43,14 @@ class ControllerReportsTest {
     void shouldUseANewRequestIdForDamageAfterAFreshStart() {
         CommandBody damage = new ReportDamage(SELF, REPLICA, "bad");
         report(damage, new ReportFreshStart(SELF, REPLICA), damage);
+        assertThat(sent).extracting(MetadataCommand::requestId).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void shouldUseANewRequestIdForAReportThatRepeatsACompletedOne() {
+        report(new ReportFreshStart(SELF, REPLICA));
+        reply.complete(new ApplyReply(1, 1, new CommandResult.Done()));
+        report(new ReportFreshStart(SELF, REPLICA));
         assertThat(sent).extracting(MetadataCommand::requestId).doesNotHaveDuplicates();
     }
 
