@@ -31,6 +31,7 @@ final class IsrChanges {
     private @Nullable InSyncProposal pending;
     private List<Integer> proposed = List.of(); // the members of the pending proposal, or of the last one
     private int proposedAt = -1; // the partition epoch of that proposal
+    private int firstProposedAt = -1; // that of the first in the latest series of proposals with these members
     private boolean resend; // No response has confirmed that the proposal arrived.
     private boolean ineligible;
     private long dueNanos; // when to send it again
@@ -84,11 +85,12 @@ final class IsrChanges {
     }
 
     void onAnswer(InSyncAnswer answer, long nowNanos) {
-        if (answer.leaderEpoch() != epoch.leaderEpoch || answer.partitionEpoch() != proposedAt) {
+        int at = answer.partitionEpoch();
+        if (answer.leaderEpoch() != epoch.leaderEpoch || at < firstProposedAt || at > proposedAt) {
             return;
         }
-        if (pending == null) { // The metadata arrived before the response.
-            if (answer.verdict() == InSyncAnswer.Verdict.INELIGIBLE && proposedAt < state.partitionEpoch()) {
+        if (pending == null || at < proposedAt) { // The metadata arrived before the response.
+            if (answer.verdict() == InSyncAnswer.Verdict.INELIGIBLE && at < state.partitionEpoch()) {
                 backOff(nowNanos);
             }
             return;
@@ -264,6 +266,7 @@ final class IsrChanges {
                 newIsr.stream().map(node -> new Member(node, brokerEpoch(node))).toList();
         pending = new InSyncProposal(
                 epoch.partition, brokerEpoch(epoch.selfId), epoch.leaderEpoch, state.partitionEpoch(), members);
+        firstProposedAt = newIsr.equals(proposed) ? firstProposedAt : state.partitionEpoch();
         proposed = List.copyOf(newIsr);
         proposedAt = state.partitionEpoch();
         ineligible = false;

@@ -160,6 +160,15 @@ class IsrChangesTest extends LeaderFixture {
     }
 
     @Test
+    void shouldPauseARefusedMemberWhenEveryAnswerArrivesAfterTheNextProposal() {
+        committed().streams(3, 2).lead(List.of(1, 2));
+        assertThat(stage.proposals).hasSize(2);
+        stage.leader.onProposalAnswered(new InSyncAnswer(EPOCH, 1, Verdict.INELIGIBLE), stage.now);
+        stage.lead(List.of(1, 2)).pass(499 * MILLIS);
+        assertThat(stage.proposals).hasSize(2);
+    }
+
+    @Test
     void shouldKeepAFollowerThatIsBehindButAlwaysCatchesUpWithSomethingRecent() {
         threeInSync();
         for (int i = 1; i <= 30; i++) { // always one behind
