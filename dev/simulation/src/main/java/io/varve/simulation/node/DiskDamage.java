@@ -26,12 +26,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Damages sealed segments on any number of nodes, as long as each batch keeps one acceptable copy. It judges that from the bytes on the disks, and
+ * Damages sealed and active segments on any number of nodes, as long as each batch keeps one acceptable copy. It judges that from the bytes on the disks, and
  * never asks the code that repairs them. <i>Confined to the simulator's thread.</i>
  */
 final class DiskDamage {
     private static final int BLOCK_BYTES = 256;
     private static final int OFFSET_DIGITS = 20;
+    private static final int ONE_IN_ACTIVE = 4;
 
     private enum Kind {
         PAYLOAD_FLIP,
@@ -91,21 +92,26 @@ final class DiskDamage {
         LogId id = new LogId(topic.id(), p.partition());
         SimFs disk = world.host(node).disk();
         List<Path> segments = files(disk, id, ".log");
-        if (!p.replicas().contains(node) || segments.size() < 2) {
+        if (!p.replicas().contains(node) || segments.isEmpty()) {
             return false;
         }
         random = random.stream("node", node);
         Kind kind = random.pick(List.of(Kind.values()));
-        String active = name(segments.get(segments.size() - 1)).substring(0, OFFSET_DIGITS);
-        List<Path> targets = files(disk, id, "").stream()
-                .filter(file -> name(file).compareTo(active) < 0 && readable(disk, file).length > 0)
-                .filter(file -> name(file).endsWith(".log") != (kind == Kind.DERIVED_FILE))
-                .toList();
+        Path active = segments.get(segments.size() - 1);
+        boolean isActive = kind != Kind.DERIVED_FILE && random.nextInt(ONE_IN_ACTIVE) == 0;
+        List<Path> targets = isActive ? List.of(active) : sealedFiles(disk, id, active, kind);
         if (targets.isEmpty()) {
             return false;
         }
         Path file = random.pick(targets);
-        Blow blow = aim(kind, file, readable(disk, file), random);
+        byte[] contents = readable(disk, file);
+        if (isActive) { // The rest may still be written or lost.
+            contents = Arrays.copyOf(contents, flushedBytes(node, id, file));
+        }
+        if (contents.length == 0) {
+            return false;
+        }
+        Blow blow = aim(kind, file, contents, random);
         List<ByteBuffer> lost = new ArrayList<>();
         if (kind != Kind.DERIVED_FILE) {
             lost.addAll(intact(file, readable(disk, file)));
@@ -114,7 +120,8 @@ final class DiskDamage {
         boolean isCompacted = world.plan().shape().tiering()
                 && !topic.internal()
                 && TopicSettings.of(topic, node).log().compaction().enabled();
-        if (!keepsACopy(node, id, p, lost, isCompacted || kind == Kind.DERIVED_FILE)) {
+        boolean hitsLaterBatches = isActive && kind != Kind.PAYLOAD_FLIP;
+        if (!keepsACopy(node, id, p, lost, isCompacted || kind == Kind.DERIVED_FILE || hitsLaterBatches)) {
             return false;
         }
         world.scheduler().after(0, "damage " + blow + " on node " + node, () -> {});
@@ -123,10 +130,35 @@ final class DiskDamage {
         world.host(node).noteRot();
         Set<Integer> nodes = struck.computeIfAbsent(id, absent -> new TreeSet<>());
         count("all replicas of a partition", nodes.add(node) && nodes.containsAll(p.replicas()) ? 1 : 0);
+        count("in active segments", isActive ? 1 : 0);
         count("in compacted logs", isCompacted ? 1 : 0);
         count("below the feature level", image.featureLevel() < FeatureRange.REPAIR ? 1 : 0);
         count(kind.name(), 1);
         return true;
+    }
+
+    private static List<Path> sealedFiles(SimFs disk, LogId id, Path active, Kind kind) {
+        String activeBase = name(active).substring(0, OFFSET_DIGITS);
+        return files(disk, id, "").stream()
+                .filter(file -> name(file).compareTo(activeBase) < 0 && readable(disk, file).length > 0)
+                .filter(file -> name(file).endsWith(".log") != (kind == Kind.DERIVED_FILE))
+                .toList();
+    }
+
+    /** Returns the position after the active segment's last batch that is intact and flushed. */
+    private int flushedBytes(int node, LogId id, Path active) {
+        long flushedEnd = flushedEndOffset(node, id);
+        return intact(active, readable(world.host(node).disk(), active)).stream()
+                .filter(batch -> BatchHeader.nextOffset(batch, 0) <= flushedEnd)
+                .mapToInt(batch -> batch.arrayOffset() + batch.remaining())
+                .max()
+                .orElse(0);
+    }
+
+    private long flushedEndOffset(int node, LogId id) {
+        RunningNode running = world.running(node);
+        HostedReplica replica = running == null ? null : running.replicas().find(id);
+        return replica == null ? 0 : replica.log().flushedEndOffset();
     }
 
     private static Blow aim(Kind kind, Path file, byte[] contents, SimRandom random) {
@@ -170,9 +202,7 @@ final class DiskDamage {
 
     private List<ByteBuffer> flushed(int node, LogId id) {
         SimFs disk = world.host(node).disk();
-        RunningNode running = world.running(node);
-        HostedReplica replica = running == null ? null : running.replicas().find(id);
-        long flushedEnd = replica == null ? 0 : replica.log().flushedEndOffset();
+        long flushedEnd = flushedEndOffset(node, id);
         List<Path> segments = files(disk, id, ".log");
         List<ByteBuffer> all = new ArrayList<>();
         for (Path file : segments) {
