@@ -13,6 +13,7 @@ import io.varve.metadata.image.AbandonedRange;
 import io.varve.metadata.image.AbandonedRange.Marker;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.machine.FeatureLevels;
 import io.varve.metadata.topic.TopicConfigCatalog;
@@ -30,17 +31,21 @@ import io.varve.proto.v1.LostTransaction;
 import io.varve.proto.v1.LostTransactionOutcome;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Serves one request to abandon offsets (H13). It asks the replicas themselves, so it needs no leader. It handles only the first range without a
@@ -50,13 +55,17 @@ public final class LossAcceptance {
     private static final Duration LIST_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(50);
     private static final int FURTHER_RANGES_MAX = 100;
+    private static final CompletableFuture<Void> NOTHING = CompletableFuture.completedFuture(null);
 
     private final PeerCalls peers;
     private final AcceptLossRequest request;
     private final TopicImage topic;
+    private final PartitionImage partition;
     private final String name;
     private final Set<Integer> unreachable = new ConcurrentSkipListSet<>();
     private final AcceptLossResponse.Builder response = AcceptLossResponse.newBuilder();
+    /** The partition's holes on each replica that has answered, in the order of their offsets. */
+    private final Map<Integer, List<ReplicaHole>> holes = new TreeMap<>();
     /** The ranges for which some replica has found no copy, by base offset. */
     private final TreeMap<Long, LostRange> candidates = new TreeMap<>();
 
@@ -65,6 +74,7 @@ public final class LossAcceptance {
         this.peers = peers;
         this.request = request;
         this.topic = AdminErrors.requirePartition(image, request.getTopic(), request.getPartition());
+        this.partition = topic.partitions().get(request.getPartition());
         this.name = topic.name() + "/" + request.getPartition();
         FeatureLevels.below(image, FeatureRange.REPAIR).ifPresent(refusal -> {
             throw new BrokerException(AdminErrors.of(refusal));
@@ -76,15 +86,15 @@ public final class LossAcceptance {
         var list = DescribeHolesRequest.newBuilder().setTopicId(Uuids.toBytes(topic.id()));
         return ask(list.build(), DescribeHolesResponse.class, LIST_TIMEOUT)
                 .thenCompose(answers -> {
-                    answers.forEach(answer -> answer.getHolesList().forEach(this::note));
+                    answers.forEach(this::note);
                     return inspectFirst();
                 })
+                .thenCompose(done -> response.hasRange() ? NOTHING : inspectLeastDamaged())
                 .thenCompose(done -> {
                     AcceptLossResponse preview = response.addAllUnreachableNodes(unreachable)
                             .addAllFurtherRanges(candidates.values().stream()
                                     .limit(FURTHER_RANGES_MAX)
                                     .toList())
-                            .setCompacted(TopicConfigCatalog.isCompacted(topic))
                             .build();
                     return request.hasRange()
                             ? submit.apply(command(preview)).thenApply(applied -> preview)
@@ -92,10 +102,26 @@ public final class LossAcceptance {
                 });
     }
 
-    private void note(ReplicaHole hole) {
-        if (hole.getPartition() != request.getPartition()) {
-            return;
+    private void note(int node, DescribeHolesResponse answer) {
+        List<ReplicaHole> own = answer.getHolesList().stream()
+                .filter(hole -> hole.getPartition() == request.getPartition())
+                .toList();
+        holes.put(node, own);
+        for (ReplicaHole hole : own) {
+            lost(hole).ifPresentOrElse(this::addCandidate, this::addPending);
         }
+    }
+
+    private void addPending() {
+        response.setPendingHoles(response.getPendingHoles() + 1);
+    }
+
+    private void addCandidate(LostRange range) {
+        candidates.merge(range.getBaseOffset(), range, (a, b) -> a.getEndOffset() <= b.getEndOffset() ? a : b);
+    }
+
+    /** Returns the beginning of the hole if its repair has found no copy, or empty while it is being repaired or filled. */
+    private Optional<LostRange> lost(ReplicaHole hole) {
         long base = hole.getBaseOffset();
         long end = hole.getLostEndOffset();
         for (AbandonedRange earlier : topic.abandoned(hole.getPartition())) {
@@ -103,18 +129,14 @@ public final class LossAcceptance {
                 end = earlier.baseOffset();
             }
         }
-        if (end <= base) {
-            response.setPendingHoles(response.getPendingHoles() + 1);
-            return;
-        }
         var range = LostRange.newBuilder().setBaseOffset(base).setEndOffset(end).setLeaderEpoch(hole.getLeaderEpoch());
-        candidates.merge(base, range.build(), (a, b) -> a.getEndOffset() <= b.getEndOffset() ? a : b);
+        return end <= base ? Optional.empty() : Optional.of(range.build());
     }
 
     /** Inspects the first candidate, together with those that adjoin it. */
     private CompletableFuture<Void> inspectFirst() {
         if (candidates.isEmpty()) {
-            return CompletableFuture.completedFuture(null);
+            return NOTHING;
         }
         LostRange.Builder range = candidates.firstEntry().getValue().toBuilder();
         for (LostRange next : candidates.values()) {
@@ -127,36 +149,102 @@ public final class LossAcceptance {
 
     /** Shrinks a range to the offsets that no reachable replica can read now, because the last repair attempt may be outdated. */
     private CompletableFuture<Void> inspect(LostRange range) {
-        var inspect = InspectRangeRequest.newBuilder()
-                .setTopicId(Uuids.toBytes(topic.id()))
-                .setPartition(request.getPartition())
-                .setRange(range);
-        return ask(inspect.build(), InspectRangeResponse.class, INSPECT_TIMEOUT).thenCompose(answers -> {
-            long end = answers.stream()
+        return askAbout(range).thenCompose(answers -> {
+            long end = answers.values().stream()
                     .mapToLong(InspectRangeResponse::getFirstIntactOffset)
                     .min()
                     .orElseThrow();
             if (end <= range.getBaseOffset()) {
                 candidates.remove(range.getBaseOffset());
-                response.setPendingHoles(response.getPendingHoles() + 1);
+                addPending();
                 return inspectFirst();
             }
             if (end < range.getEndOffset()) {
                 return inspect(range.toBuilder().setEndOffset(end).build());
             }
-            if (answers.stream().anyMatch(InspectRangeResponse::getKnowsTransactions)) {
-                candidates.headMap(end).clear();
-                response.setRange(range)
-                        .addAllTransactions(transactions(answers).values());
+            if (answers.values().stream().anyMatch(InspectRangeResponse::getKnowsTransactions)) {
+                offer(range, answers.values());
             } else { // Every replay waits at an earlier hole.
                 response.setPendingHoles(Math.max(1, response.getPendingHoles()));
             }
-            return CompletableFuture.completedFuture(null);
+            return NOTHING;
         });
     }
 
+    /**
+     * H11: if the replicas of a compacted log refuse each other's copies and none is whole, none can be rebuilt either. Abandoning the holes of
+     * the one that has lost the fewest offsets makes it whole.
+     */
+    private CompletableFuture<Void> inspectLeastDamaged() {
+        List<Integer> members = Stream.of(partition.isr(), partition.elr())
+                .filter(nodes -> !nodes.isEmpty())
+                .findFirst()
+                .orElse(partition.replicas());
+        var answered = holes.entrySet().stream()
+                .filter(replica -> members.contains(replica.getKey()))
+                .toList();
+        if (answered.isEmpty() || !answered.stream().allMatch(replica -> areAllLost(replica.getValue()))) {
+            return NOTHING;
+        }
+        var least = Collections.min(answered, Comparator.comparingLong(replica -> offsets(replica.getValue())));
+        List<ReplicaHole> own = least.getValue();
+        LostRange range = lost(own.get(0)).orElseThrow();
+        return askAbout(range).thenAccept(answers -> {
+            List<Integer> readers = answers.entrySet().stream()
+                    .filter(answer -> answer.getValue().getFirstIntactOffset() < range.getEndOffset())
+                    .map(Map.Entry::getKey)
+                    .toList();
+            InspectRangeResponse ofLeast = answers.get(least.getKey());
+            // A copy counts as refused only if its node has answered the repair's last attempt.
+            if (ofLeast != null
+                    && ofLeast.getKnowsTransactions()
+                    && isCompacted(answers.values())
+                    && Collections.disjoint(readers, own.get(0).getUnreachableNodesList())) {
+                candidates.clear();
+                own.forEach(hole -> addCandidate(lost(hole).orElseThrow()));
+                response.addAllUnusableCopyNodes(readers).clearPendingHoles();
+                offer(range, answers.values());
+            }
+        });
+    }
+
+    private static long offsets(List<ReplicaHole> ofReplica) {
+        return ofReplica.stream()
+                .mapToLong(hole -> hole.getEndOffset() - hole.getBaseOffset())
+                .sum();
+    }
+
+    private boolean areAllLost(List<ReplicaHole> ofReplica) {
+        return !ofReplica.isEmpty() && ofReplica.stream().map(this::lost).allMatch(Optional::isPresent);
+    }
+
+    private boolean isCompacted(Collection<InspectRangeResponse> answers) {
+        return TopicConfigCatalog.isCompacted(topic) || answers.stream().anyMatch(InspectRangeResponse::getCompacted);
+    }
+
+    private void offer(LostRange range, Collection<InspectRangeResponse> answers) {
+        candidates.headMap(range.getEndOffset()).clear();
+        response.setRange(range)
+                .setCompacted(isCompacted(answers))
+                .addAllTransactions(transactions(answers).values());
+        // An inspection reads only the log. Only a repair finds that a replaced log or the remote store is unreadable.
+        holes.values().stream()
+                .flatMap(List::stream)
+                .filter(hole ->
+                        hole.getBaseOffset() < range.getEndOffset() && range.getBaseOffset() < hole.getLostEndOffset())
+                .forEach(hole -> unreachable.addAll(hole.getUnreachableNodesList()));
+    }
+
+    private CompletableFuture<Map<Integer, InspectRangeResponse>> askAbout(LostRange range) {
+        var inspect = InspectRangeRequest.newBuilder()
+                .setTopicId(Uuids.toBytes(topic.id()))
+                .setPartition(request.getPartition())
+                .setRange(range);
+        return ask(inspect.build(), InspectRangeResponse.class, INSPECT_TIMEOUT);
+    }
+
     /** Takes each transaction from the replica that knows most about it. */
-    private static SortedMap<Long, LostTransaction> transactions(List<InspectRangeResponse> answers) {
+    private static SortedMap<Long, LostTransaction> transactions(Collection<InspectRangeResponse> answers) {
         Comparator<LostTransaction> evidence = Comparator.comparing(
                         (LostTransaction one) -> one.getKnownOutcome() != LOST_TRANSACTION_OUTCOME_UNSPECIFIED)
                 .thenComparing(one -> one.getNextMarker() != LOST_TRANSACTION_OUTCOME_UNSPECIFIED)
@@ -233,21 +321,20 @@ public final class LossAcceptance {
                 hint);
     }
 
-    /** Returns the answers of the replicas, and notes those that give none. It fails if none answers. */
-    private <R extends Message> CompletableFuture<List<R>> ask(Message question, Class<R> type, Duration timeout) {
-        List<CompletableFuture<R>> calls = topic.partitions().get(request.getPartition()).replicas().stream()
-                .filter(node -> !unreachable.contains(node))
-                .map(node -> peers.call(node, question, type, timeout).exceptionally(failure -> {
-                    unreachable.add(node);
-                    return null;
-                }))
-                .toList();
-        return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
+    /** Returns the answers of the replicas by node, and notes those that give none. It fails if none answers. */
+    private <R extends Message> CompletableFuture<Map<Integer, R>> ask(
+            Message question, Class<R> type, Duration timeout) {
+        Map<Integer, R> answers = new ConcurrentSkipListMap<>();
+        return CompletableFuture.allOf(partition.replicas().stream()
+                        .filter(node -> !unreachable.contains(node))
+                        .map(node -> peers.call(node, question, type, timeout)
+                                .thenAccept(answer -> answers.put(node, answer))
+                                .exceptionally(failure -> {
+                                    unreachable.add(node);
+                                    return null;
+                                }))
+                        .toArray(CompletableFuture<?>[]::new))
                 .thenApply(all -> {
-                    List<R> answers = calls.stream()
-                            .map(CompletableFuture::join)
-                            .filter(Objects::nonNull)
-                            .toList();
                     if (answers.isEmpty()) {
                         throw new BrokerException(
                                 ErrorReason.ERROR_REASON_KAFKA_STORAGE_ERROR,

@@ -34,7 +34,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "accept-loss",
         description = {
-            "Give up the damaged offsets of which no replica has an intact copy.",
+            "Give up the damaged offsets of which no replica has a usable copy.",
             "Their records are lost permanently, even if a replica with a copy returns. The command shows each range and asks before it"
                     + " abandons it. Consumers then skip the range."
         },
@@ -169,7 +169,7 @@ final class PartitionAcceptLoss extends ReportCommand {
     private String report(AcceptLossResponse preview) {
         StringBuilder text = new StringBuilder(
                 preview.hasRange()
-                        ? "No reachable replica of " + name + " has an intact copy of " + offsets(preview.getRange())
+                        ? "No reachable replica of " + name + " has a usable copy of " + offsets(preview.getRange())
                                 + "."
                         : name + " has no known range without a copy; `varve cluster scrub --topic " + name.topic()
                                 + "` looks for damage.");
@@ -186,7 +186,14 @@ final class PartitionAcceptLoss extends ReportCommand {
         }
         for (int node : preview.getUnreachableNodesList()) {
             text.append("\nThe replica on node " + node + " did not answer"
-                    + (preview.hasRange() ? ", and may have a copy. If the node can return, wait for it." : "."));
+                    + (preview.hasRange()
+                            ? " or could not read the remote store, and may have a copy. If that can be corrected, wait for it."
+                            : "."));
+        }
+        for (int node : preview.getUnusableCopyNodesList()) {
+            text.append("\nNode " + node
+                    + " can read the range, but its copy cannot repair a compacted log, and is lost too."
+                    + " To keep its records, first run `varve debug dump-records` there.");
         }
         if (preview.hasRange() && preview.getCompacted()) {
             text.append(

@@ -54,7 +54,8 @@ public final class RangeInspection {
     public static InspectRangeResponse of(PartitionLog log, LostRange range) throws LogException {
         var inspection = new RangeInspection(log, range);
         var answer = InspectRangeResponse.newBuilder()
-                .setFirstIntactOffset(inspection.firstIntactOffset(range.getLeaderEpoch()));
+                .setFirstIntactOffset(inspection.firstIntactOffset(range.getLeaderEpoch()))
+                .setCompacted(Math.max(log.compactedEndOffset(), log.tombstoneHorizon()) > range.getBaseOffset());
         if (answer.getFirstIntactOffset() == range.getEndOffset()
                 && inspection.has(range.getBaseOffset(), range.getLeaderEpoch())) {
             try {

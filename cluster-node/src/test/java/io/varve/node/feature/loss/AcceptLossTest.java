@@ -18,6 +18,7 @@ import io.varve.metadata.image.AbandonedRange;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataRecord.FeatureRecord;
+import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.proto.internal.v1.DescribeHolesResponse;
 import io.varve.proto.internal.v1.InspectRangeRequest;
 import io.varve.proto.v1.AcceptLossRequest;
@@ -36,6 +37,7 @@ import io.varve.storage.Chunk;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.DirectoryIdentity;
 import io.varve.storage.DirectorySettings;
+import io.varve.storage.Durability;
 import io.varve.storage.LogException;
 import io.varve.storage.LogId;
 import io.varve.storage.LogRepair;
@@ -55,6 +57,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.pcollections.TreePMap;
 
 /** H13, on the logs of three replicas without a leader. Every batch has one offset. */
 class AcceptLossTest implements PeerCalls {
@@ -72,6 +75,7 @@ class AcceptLossTest implements PeerCalls {
             .plus(new FeatureRecord(FeatureRange.REPAIR));
     private final Map<Integer, Replica> replicas = new TreeMap<>();
     private final Set<Integer> down = new HashSet<>();
+    private final Set<Integer> failedDonors = new HashSet<>();
     private final List<Integer> positions = new ArrayList<>(List.of(0));
 
     @AfterEach
@@ -97,6 +101,47 @@ class AcceptLossTest implements PeerCalls {
         assertThat(preview.getRange()).isEqualTo(range(1, 3));
         assertThat(preview.getUnreachableNodesList()).containsExactly(3);
         assertThat(image.get().topic("t").orElseThrow().abandoned()).isEmpty();
+    }
+
+    @Test
+    void shouldWarnOfAReplicaThatAnswersButCouldNotSearchAllItsCopies() throws LogException {
+        write(plain(), plain(), plain());
+        damageEverywhere(1);
+        failedDonors.add(1); // As a leader does while the remote store is down.
+
+        assertThat(preview().getUnreachableNodesList()).containsExactly(1);
+    }
+
+    @Test
+    void shouldMakeTheLeastDamagedReplicaWholeIfAllRefuseEachOthersCompactedCopies() throws LogException { // H11
+        write(plain(), plain(), plain(), plain(), plain(), plain(), plain(), plain());
+        compactTopic();
+        damage(1, 0, 1);
+        damage(2, 3);
+        assertThat(preview().hasRange()).as("node 3 is whole").isFalse();
+
+        damage(3, 5, 6);
+        AcceptLossResponse preview = preview();
+        assertThat(preview.getRange()).isEqualTo(range(3, 4));
+        assertThat(preview.getUnusableCopyNodesList()).containsExactly(1, 3);
+        assertThat(preview.getPendingHoles()).isZero();
+        accept(Map.of());
+
+        assertThat(log(2).holes()).isEmpty();
+        assertThat(preview().hasRange()).as("the others are rebuilt").isFalse();
+    }
+
+    @Test
+    void shouldKeepARangeWhoseIntactCopyMayStillBeUsed() throws LogException {
+        write(plain(), plain(), plain(), plain(), plain(), plain());
+        damage(1, 0);
+        damage(2, 2);
+        damage(3, 4);
+        assertThat(preview().hasRange()).as("the topic is not compacted").isFalse();
+
+        compactTopic();
+        failedDonors.add(3);
+        assertThat(preview().hasRange()).as("node 3 has not been asked").isFalse();
     }
 
     @Test
@@ -212,8 +257,14 @@ class AcceptLossTest implements PeerCalls {
                         .setBaseOffset(hole.baseOffset())
                         .setEndOffset(hole.endOffset())
                         .setLostEndOffset(hole.endOffset())
+                        .addAllUnreachableNodes(failedDonors)
                         .setLeaderEpoch(EPOCH));
         return CompletableFuture.completedFuture(type.cast(holes.build()));
+    }
+
+    private void compactTopic() {
+        image.plus(new TopicRecord(
+                ID.topicId(), "t", TreePMap.singleton("cleanup.policy", "compact"), Durability.FLUSHED));
     }
 
     private AcceptLossResponse preview() {
