@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
         name = "acknowledge",
         aliases = "ack",
         description = {
-            "List or clear the data-loss notices of unclean leader elections.",
+            "List or clear the data-loss notices of unclean leader elections and abandoned offsets.",
             "Without arguments, the command lists the notices."
         },
         footer = {
@@ -105,11 +105,16 @@ final class ClusterAcknowledge extends ReportCommand {
     }
 
     private static String lost(DataLossNotice notice) {
+        if (notice.getAbandonedOffsets() == 0) {
+            return lostInElections(notice);
+        }
+        return (notice.getElections() == 0 ? "" : lostInElections(notice) + ", and ")
+                + Units.counted(notice.getAbandonedOffsets(), "abandoned offset");
+    }
+
+    private static String lostInElections(DataLossNotice notice) {
         if (notice.getKnownLostRecords() > 0) {
             return "at least " + Units.grouped(notice.getKnownLostRecords());
-        }
-        if (notice.getAbandonedOffsets() > 0 && !notice.getLostAllReplicas()) {
-            return Units.grouped(notice.getAbandonedOffsets()) + " abandoned offsets";
         }
         return notice.getLostAllReplicas() ? "all: no replica's disk is left" : "unknown";
     }

@@ -54,4 +54,18 @@ class AfterQuorumRecoveryTest {
 
         assertThat(table).containsSubsequence("orders/0", "unknown", "audit/0", "all: no replica's disk is left");
     }
+
+    @Test
+    void shouldShowBothTheLossOfAnElectionAndTheAbandonedOffsets() {
+        var notice = DataLossNotice.newBuilder().setTopic("orders").setAbandonedOffsets(1);
+
+        assertThat(ClusterAcknowledge.table(List.of(
+                        notice.build(),
+                        notice.setElections(1).build(),
+                        notice.setKnownLostRecords(40).build())))
+                .containsSubsequence(
+                        "  1 abandoned offset\n",
+                        "unknown, and 1 abandoned offset\n",
+                        "at least 40, and 1 abandoned offset\n");
+    }
 }
