@@ -6,10 +6,13 @@ import io.micrometer.core.instrument.Gauge;
 import io.varve.broker.Broker;
 import io.varve.broker.admin.ScrubAdmin;
 import io.varve.broker.diagnostics.HoleProblems;
+import io.varve.broker.inspection.NodeSurvey;
 import io.varve.grpc.call.ServiceBinder;
+import io.varve.metadata.image.MetadataImage;
 import io.varve.node.feature.Feature;
 import io.varve.node.feature.FeatureContext;
 import io.varve.node.feature.repair.RepairFeature;
+import io.varve.node.health.NodeHealth;
 import io.varve.node.repair.HoleRepair;
 import io.varve.proto.internal.v1.DescribeHolesRequest;
 import io.varve.proto.v1.ScrubServiceGrpc;
@@ -47,11 +50,8 @@ public record ScrubFeature(FeatureContext node, RepairFeature repair) implements
                         .count());
         gauge(
                 "varve.replicas.damaged",
-                "Replicas on this node that are marked as damaged, and must catch up or be rebuilt.",
-                () -> node.image()
-                        .broker(node.nodeId())
-                        .map(self -> self.damaged().size())
-                        .orElse(0));
+                "Replicas on this node that are marked as damaged, and must catch up or be rebuilt. A voter that has lost its vote with its Raft files counts as one.",
+                () -> damagedReplicas(node.image(), node.nodeId(), node.health()));
         count(
                 "varve.repair.bytes",
                 "Bytes that this node has fetched to repair holes.",
@@ -63,6 +63,14 @@ public record ScrubFeature(FeatureContext node, RepairFeature repair) implements
                 "Replicas that were rebuilt because a hole could not be patched.",
                 holes,
                 HoleRepair::rebuilds);
+    }
+
+    /** A voter with damaged Raft files keeps running, so no other alert shows that the quorum lacks its vote. */
+    static long damagedReplicas(MetadataImage image, int nodeId, NodeHealth health) {
+        return image.broker(nodeId).map(self -> self.damaged().size()).orElse(0)
+                + health.warnings().stream()
+                        .filter(warning -> warning.reason().equals(NodeSurvey.DISK_LOST))
+                        .count();
     }
 
     private void gauge(String name, String meaning, Supplier<Number> value) {
