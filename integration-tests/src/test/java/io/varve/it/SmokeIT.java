@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
+import io.varve.cli.Console;
+import io.varve.cli.VarveCommand;
 import io.varve.client.Delivery;
 import io.varve.client.Isolation;
 import io.varve.client.NewTopic;
@@ -26,11 +29,15 @@ import io.varve.proto.v1.OpenPublisherRequest;
 import io.varve.proto.v1.PubSubServiceGrpc;
 import io.varve.proto.v1.PublishRequest;
 import io.varve.proto.v1.PublishResponse;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -185,6 +192,25 @@ class SmokeIT {
         } finally {
             channels.forEach(ManagedChannel::shutdownNow);
         }
+    }
+
+    @Test
+    void shouldScrubEveryReplicaOfATopicOnRequest() {
+        createTopic("archive");
+        producer.sendSync(ProducerRecord.of("archive", "kept"));
+        new ClusterView(client, "archive").awaitInSync();
+        var text = new ByteArrayOutputStream();
+        var console = new Console(
+                InputStream.nullInputStream(),
+                text,
+                new PrintStream(text, true, UTF_8),
+                "",
+                Map.of("VARVE_BOOTSTRAP", nodes.bootstrap()));
+
+        int exitCode = VarveCommand.run(console, "cluster", "scrub", "--topic", "archive");
+
+        assertThat(text.toString(UTF_8)).contains("Scrubbed 3 replicas", "found no damage");
+        assertThat(exitCode).isZero();
     }
 
     @Test
