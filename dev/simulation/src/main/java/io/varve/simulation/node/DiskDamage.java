@@ -128,6 +128,9 @@ final class DiskDamage {
         count("damaged bytes", kind == Kind.PAYLOAD_FLIP ? bytes(lost) : disk.contents(file).length);
         blow.hit(disk);
         world.host(node).noteRot();
+        if (isActive) {
+            world.host(node).damagedEnds.add(id);
+        }
         Set<Integer> nodes = struck.computeIfAbsent(id, absent -> new TreeSet<>());
         count("all replicas of a partition", nodes.add(node) && nodes.containsAll(p.replicas()) ? 1 : 0);
         count("in active segments", isActive ? 1 : 0);

@@ -195,7 +195,7 @@ final class ReplicaWatch implements ReplicaProbe {
     }
 
     private void tellRecovered(PartitionLog log) {
-        if (host.hasRot() && !isReadable(log)) {
+        if (host.damagedEnds.remove(log.id()) || (host.hasRot() && !isReadable(log))) {
             events.rotted(
                     node,
                     log.id(),

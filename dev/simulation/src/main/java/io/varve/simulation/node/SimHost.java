@@ -16,13 +16,16 @@ import io.varve.simulation.tiering.TierChecks;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.DirectoryIdentity;
 import io.varve.storage.LogException;
+import io.varve.storage.LogId;
 import io.varve.storage.testkit.SimFs;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +54,10 @@ public final class SimHost {
     private long busy;
     private boolean ioFaults;
     private boolean rot;
+
+    /** The logs whose active segment was damaged since their last recovery, which may therefore end earlier without knowing it (H9). */
+    final Set<LogId> damagedEnds = new TreeSet<>();
+
     private @Nullable SimFs remembered;
     private long rememberedEpoch;
     private Stop left = Stop.CLEAN;
