@@ -4,7 +4,8 @@ package io.varve.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.record.BatchHeader;
-import io.varve.storage.directory.DirectoryDump;
+import io.varve.storage.directory.LogCopy;
+import io.varve.storage.directory.MergedLog;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -275,8 +276,8 @@ class WriteBehindTest extends LogFixture {
                 .findFirst()
                 .orElseThrow();
         List<Long> offsets = new ArrayList<>();
-        DirectoryDump.of(files, Directories.ROOT)
-                .read(id, logs.resolve(folder), batch -> offsets.add(BatchHeader.baseOffset(batch, 0)));
+        LogCopy copy = new LogCopy.Directory(files, Directories.ROOT).read(id, logs.resolve(folder));
+        new MergedLog(List.of(copy), List.of()).read(batch -> offsets.add(BatchHeader.baseOffset(batch, 0)));
         return offsets;
     }
 }

@@ -13,7 +13,7 @@ import io.varve.record.RecordHeader;
 import io.varve.record.TransactionMarker;
 import io.varve.storage.LogId;
 import io.varve.storage.TransactionOutcomes;
-import io.varve.storage.directory.DirectoryDump;
+import io.varve.storage.directory.LogCopy;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.ByteBuffer;
@@ -46,7 +46,7 @@ public final class RecordDump {
 
     /** The batches of one log. They are read a second time if the log contains transactions. */
     interface Source {
-        void read(DirectoryDump.Visitor visitor) throws IOException;
+        void read(LogCopy.Visitor visitor) throws IOException;
     }
 
     /**

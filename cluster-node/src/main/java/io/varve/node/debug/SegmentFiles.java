@@ -2,7 +2,7 @@
 package io.varve.node.debug;
 
 import io.varve.record.BatchHeader;
-import io.varve.storage.directory.DirectoryDump;
+import io.varve.storage.directory.LogCopy;
 import io.varve.storage.file.RealFiles;
 import io.varve.storage.segment.SegmentSalvage;
 import java.io.IOException;
@@ -33,7 +33,7 @@ final class SegmentFiles implements RecordDump.Source {
     }
 
     @Override
-    public void read(DirectoryDump.Visitor visitor) throws IOException {
+    public void read(LogCopy.Visitor visitor) throws IOException {
         var pass = new SegmentSalvage.Listener() {
             final List<String> lacking = new ArrayList<>();
             long nextOffset = -1;

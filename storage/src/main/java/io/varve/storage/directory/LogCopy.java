@@ -56,6 +56,13 @@ public final class LogCopy {
     private long damagedAfterOffset = -1;
     private boolean wasCorrected;
 
+    /** Receives the batches of one log. */
+    @FunctionalInterface
+    public interface Visitor {
+        /** @param batch one whole batch with a valid CRC */
+        void visit(ByteBuffer batch) throws IOException;
+    }
+
     /** Consecutive intact batches of one leader epoch in one file. */
     record Run(long baseOffset, long endOffset, int epoch, Path file, long position, long endPosition, int batches) {}
 
@@ -195,7 +202,7 @@ public final class LogCopy {
     }
 
     /** Visits the batches of a run that have offsets in [{@code from}, {@code to}). */
-    void read(Run run, long from, long to, DirectoryDump.Visitor visitor) throws IOException {
+    void read(Run run, long from, long to, Visitor visitor) throws IOException {
         try (StoreFile file = files.open(run.file, FileStore.Mode.READ)) {
             ByteBuffer header = ByteBuffer.allocate(BatchHeader.SIZE_BYTES);
             for (long at = run.position, offset = run.baseOffset; offset < Math.min(to, run.endOffset); ) {

@@ -220,7 +220,7 @@ public final class MergedLog {
     }
 
     /** Visits the batches in offset order. */
-    public void read(DirectoryDump.Visitor visitor) throws IOException {
+    public void read(LogCopy.Visitor visitor) throws IOException {
         for (Piece piece : pieces) {
             piece.copy.read(piece.run, piece.from, piece.to, visitor);
         }

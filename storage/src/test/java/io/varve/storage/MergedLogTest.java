@@ -5,7 +5,8 @@ import static io.varve.storage.Directories.FOLDER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.record.BatchHeader;
-import io.varve.storage.directory.DirectoryDump;
+import io.varve.storage.directory.LogCopy;
+import io.varve.storage.directory.MergedLog;
 import io.varve.storage.file.FileStore;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -13,12 +14,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class DirectoryDumpTest extends LogFixture {
+class MergedLogTest extends LogFixture {
     private static final Path SEGMENT = FOLDER.resolve("0".repeat(20) + ".log");
 
     private final List<Long> baseOffsets = new ArrayList<>();
 
-    DirectoryDumpTest() throws IOException {
+    MergedLogTest() throws IOException {
         DataDirectory.format(files, Directories.ROOT, Directories.IDENTITY);
         directory = Directories.open(
                 files.newProcess(),
@@ -66,7 +67,9 @@ class DirectoryDumpTest extends LogFixture {
     }
 
     private List<String> read() throws IOException {
-        return DirectoryDump.of(files, Directories.ROOT)
-                .read(Directories.LOG, FOLDER, batch -> baseOffsets.add(BatchHeader.baseOffset(batch, 0)));
+        LogCopy copy = new LogCopy.Directory(files, Directories.ROOT).read(Directories.LOG, FOLDER);
+        MergedLog merged = new MergedLog(List.of(copy), List.of());
+        merged.read(batch -> baseOffsets.add(BatchHeader.baseOffset(batch, 0)));
+        return merged.missing();
     }
 }
