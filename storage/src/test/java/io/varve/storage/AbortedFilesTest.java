@@ -67,6 +67,14 @@ class AbortedFilesTest {
     }
 
     @Test
+    void shouldTakeAnUnreadableFileForADamagedOne() throws Exception {
+        aborted.write(0, 4, RANGES);
+        replica.files.failReads(FILE, 10, 11);
+
+        assertThat(aborted.isIntact(4)).isFalse();
+    }
+
+    @Test
     void shouldDetectEveryFlippedBitWithoutTakingTheLogOutOfService() throws Exception {
         aborted.write(0, 4, RANGES);
         for (int bit = 0; bit < 8 * replica.files.contents(FILE).length; bit++) {

@@ -6,6 +6,7 @@ import io.varve.storage.LogException;
 import io.varve.storage.LogException.Kind;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.StoreFile;
+import io.varve.storage.file.TolerantFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -76,7 +77,10 @@ final class AbortedFileFormat {
             FileStore files, Path path, long startOffset, long endOffset, long fromOffset, long untilOffset)
             throws IOException {
         List<AbortedRange> found = new ArrayList<>();
-        try (StoreFile file = files.open(path, FileStore.Mode.READ)) {
+        try (TolerantFile file = TolerantFile.open(files, path)) {
+            if (file.failure() instanceof NoSuchFileException) {
+                throw damaged(path, "the file is missing");
+            }
             ByteBuffer index = index(file, path, endOffset);
             if (index.getLong(START_OFFSET_AT) > startOffset) {
                 throw damaged(
@@ -103,8 +107,6 @@ final class AbortedFileFormat {
                     }
                 }
             }
-        } catch (NoSuchFileException e) {
-            throw damaged(path, "the file is missing");
         }
         return found;
     }
