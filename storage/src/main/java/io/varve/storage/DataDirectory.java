@@ -103,14 +103,17 @@ public interface DataDirectory extends AutoCloseable {
      */
     PartitionLog resume(LogId id) throws LogException;
 
-    /** Returns the logs of which a replaced copy is kept as {@code logs/ID.MILLIS.damaged}. */
+    /**
+     * Returns the logs that have a replaced copy. That is a directory {@code logs/ID.MILLIS.damaged}, or a {@code .salvaged} or
+     * {@code .unreadable} file of a log without holes.
+     */
     Set<LogId> replacedLogs() throws LogException;
 
     /** Works like {@link LogRepair#donate} on the replaced copies of a log, newest first (H5). */
     Optional<Donation> donateReplaced(LogId id, long offset, long endOffset, int leaderEpoch, int maxBytes)
             throws LogException;
 
-    /** Deletes the replaced copies of a log. The caller must have verified another copy (H10). */
+    /** Deletes the replaced copies of a log; single files in the background. The caller must have verified another copy (H10). */
     void deleteReplaced(LogId id) throws LogException;
 
     /**

@@ -108,6 +108,9 @@ class HoleTest extends LogFixture {
             files.losePower();
             open();
         }
+        for (LogId id : directory.replacedLogs()) {
+            directory.deleteReplaced(id);
+        }
         assertThat(files.list(FOLDER)).noneMatch(name -> name.matches("holes|.*(tmp|unreadable)"));
     }
 
@@ -163,6 +166,59 @@ class HoleTest extends LogFixture {
             repair();
             assertThat(Batches.readAll(log, 100)).isEqualTo(Batches.readAll(donor, 100));
         }
+    }
+
+    @Test
+    void shouldNeedNoDonorForItsIntactBatchesWhereverPowerFailsDuringACopy() throws Exception { // H3, H5
+        for (int operations = 1, died = 1; died == 1; operations++) {
+            write();
+            files.restore(files.snapshot()); // The indexes must survive the power loss.
+            open();
+            inject(Fault.UNREADABLE, SECOND);
+            scrub();
+            files.crashAfter(operations, true);
+            try {
+                Donation first = donor.repair().donate(10, 12, 1, 1).orElseThrow();
+                log.repair().patch(10, first).join();
+            } catch (LogException | CompletionException e) {
+                assertThat(files.crashPlanned()).as(e.toString()).isFalse();
+            }
+            died = files.crashPlanned() ? 0 : 1;
+            files.losePower();
+            open();
+            scrub();
+            for (int steps = 0; !log.holes().isEmpty(); steps++) {
+                assertThat(steps).isLessThan(30);
+                long offset = log.holes().get(0).baseOffset();
+                Optional<Donation> found = offset < 14
+                        ? donor.repair().donate(offset, 14, 1, 1)
+                        : directory.donateReplaced(Directories.LOG, offset, 20, 2, 1000);
+                assertThat(found)
+                        .as("offset %d after %d operations", offset, operations)
+                        .isPresent();
+                log.repair().patch(offset, found.orElseThrow()).join();
+            }
+            assertWhole();
+        }
+    }
+
+    @Test
+    void shouldReportAndKeepWhatTheCopyOfASegmentCouldNotRead() throws Exception { // H3
+        write();
+        inject(Fault.UNREADABLE, SECOND);
+        scrub();
+        files.failReads(SECOND, 340, 350);
+
+        Donation all = donor.repair().donate(10, 14, 1, 1000).orElseThrow();
+        while (log.holes().stream().anyMatch(hole -> hole.baseOffset() < 14)) {
+            log.repair().patch(log.holes().get(0).baseOffset(), all).join();
+        }
+
+        assertThat(log.holes()).last().extracting(Hole::endOffset).isEqualTo(20L);
+        directory.deleteReplaced(Directories.LOG);
+        assertThat(filesNamed(".unreadable")).hasSize(1);
+        repair();
+        assertWhole();
     }
 
     @Test
@@ -256,6 +312,25 @@ class HoleTest extends LogFixture {
 
         assertThat(log.repair().patch(0, old).join()).isEqualTo(Outcome.APPLIED);
         assertThat(Batches.readAll(log, 100)).hasSize(14);
+    }
+
+    @Test
+    void shouldKeepItsOldCopyWhereverPowerFailsDuringAReset() throws Exception { // H10
+        for (int operations = 1, died = 1; died == 1; operations++) {
+            write();
+            files.crashAfter(operations, true);
+            log.resetTo(0, null, true).exceptionally(failure -> 0L).join();
+            died = files.crashPlanned() ? 0 : 1;
+            files.losePower();
+            open();
+
+            assertThat(log.writtenEndOffset() == 36
+                            || directory
+                                    .donateReplaced(Directories.LOG, 0, 2, 1, 1)
+                                    .isPresent())
+                    .as("after %d operations", operations)
+                    .isTrue();
+        }
     }
 
     @Test

@@ -147,15 +147,19 @@ final class LogFolders {
 
     Optional<Donation> donateReplaced(LogId id, long offset, long endOffset, int leaderEpoch, int maxBytes)
             throws LogException {
+        List<SetAsideLog> copies = new ArrayList<>(SetAsideLog.keptIn(files, logs.resolve(id.toString())));
         for (Path folder : replaced().getOrDefault(id, List.of())) {
+            copies.add(SetAsideLog.segmentsIn(files, folder));
+            copies.addAll(SetAsideLog.keptIn(files, folder));
+        }
+        for (SetAsideLog copy : copies) {
             try {
-                Optional<Donation> found =
-                        new SetAsideLog(files, folder).donate(offset, endOffset, leaderEpoch, maxBytes);
+                Optional<Donation> found = copy.donate(offset, endOffset, leaderEpoch, maxBytes);
                 if (found.isPresent()) {
                     return found;
                 }
             } catch (IOException e) {
-                throw LogException.of(folder + ": reading offset " + offset, e);
+                throw LogException.of(copy.directory() + ": reading offset " + offset, e);
             }
         }
         return Optional.empty();

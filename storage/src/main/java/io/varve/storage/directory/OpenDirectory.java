@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
@@ -189,7 +190,11 @@ public final class OpenDirectory implements DataDirectory, LogHome {
 
     @Override
     public Set<LogId> replacedLogs() throws LogException {
-        return folders.replaced().keySet();
+        Set<LogId> ids = new TreeSet<>(folders.replaced().keySet());
+        registry.logs().values().stream()
+                .filter(log -> log.repair().hasKeptFiles())
+                .forEach(log -> ids.add(log.id()));
+        return ids;
     }
 
     @Override
@@ -201,6 +206,13 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     @Override
     public void deleteReplaced(LogId id) throws LogException {
         folders.deleteReplaced(id);
+        SegmentedLog log = registry.logs().get(id);
+        if (log != null && log.repair().hasKeptFiles()) {
+            var unused = log.repair().deleteKeptFiles().exceptionally(failure -> {
+                LOG.warn("log {}: could not delete its replaced files: {}", id, failure.toString());
+                return null;
+            });
+        }
     }
 
     @Override

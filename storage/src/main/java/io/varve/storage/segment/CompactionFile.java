@@ -37,12 +37,12 @@ final class CompactionFile {
         return SmallFile.readTolerantly(files, path, MAGIC).isPresent();
     }
 
-    /** Returns {@link CompactionMark#changedEndOffset} of a log that is not open. */
-    static long changedEndOffset(FileStore files, Path log) throws IOException {
+    /** Returns the mark of a log that is not open. If its file is damaged, any tombstone is assumed to be missing. */
+    static CompactionMark read(FileStore files, Path log) throws IOException {
         Path path = log.resolve(NAME);
         return SmallFile.readTolerantly(files, path, MAGIC)
-                .map(bytes -> CompactionMark.of(bytes).changedEndOffset())
-                .orElse(files.exists(path) ? Long.MAX_VALUE : 0);
+                .map(CompactionMark::of)
+                .orElse(CompactionMark.NONE.withHorizon(files.exists(path) ? Long.MAX_VALUE : 0));
     }
 
     CompactionMark mark() {

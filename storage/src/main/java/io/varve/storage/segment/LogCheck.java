@@ -117,7 +117,7 @@ public final class LogCheck {
                 && !index
                 && !name.equals(DamageMark.NAME)
                 && !name.equals(LogHoles.NAME)
-                && !name.endsWith(SegmentNames.SALVAGED)) {
+                && !KeptFiles.isKept(name)) {
             check.found(new Finding(
                     log.resolve(name),
                     Severity.NOTE,

@@ -149,15 +149,11 @@ final class LogHoles {
         ByteBuffer bytes = ByteBuffer.allocate(known.size() * Long.BYTES);
         known.forEach(gap -> bytes.putLong(gap.baseOffset()));
         try {
-            if (!known.isEmpty()) {
+            if (known.isEmpty()) {
+                files.delete(state.directory.resolve(NAME));
+            } else {
                 SmallFile.replaceOrDiscard(files, state.directory.resolve(NAME), MAGIC, bytes.flip());
-                return;
             }
-            for (long base : SegmentNames.offsets(files, state.directory, SegmentNames.UNREADABLE)) {
-                files.delete(state.directory.resolve(SegmentNames.of(base, SegmentNames.UNREADABLE)));
-                files.forceDirectory(state.directory); // Only the list of holes leads a later start here.
-            }
-            files.delete(state.directory.resolve(NAME));
         } catch (IOException e) {
             LOG.warn("log {}: could not store its holes, which a restart must find again: {}", state.id, e.toString());
         }

@@ -177,8 +177,10 @@ final class LogRecovery {
     }
 
     private Recovered finishReset(long offset) throws IOException {
-        LOG.info("log {}: its reset to offset {} was interrupted; deleting its remaining files", id, offset);
-        home.removeFiles(id, false);
+        LOG.info("log {}: its reset to offset {} was interrupted; removing its remaining files", id, offset);
+        // H10: the checkpoint does not say whether the old log was to be kept.
+        home.removeFiles(
+                id, !SegmentNames.offsets(files, directory, SegmentNames.LOG).isEmpty());
         if (chain != null && !chain.entries().isEmpty()) {
             home.truncateEpochs(id, 0);
         }
@@ -193,6 +195,8 @@ final class LogRecovery {
                 bases.add(base.getAsLong());
             } else if (name.endsWith(SegmentNames.TEMPORARY)) {
                 files.delete(directory.resolve(name));
+            } else if (KeptFiles.isKept(name)) {
+                state.kept.found();
             }
         }
         // Retention deleted these segments before a crash. Any of them can reappear, so the checkpointed log start
@@ -220,7 +224,7 @@ final class LogRecovery {
             if (bases.isEmpty() || end > bases.get(bases.size() - 1)) {
                 bases.add(end);
             } else {
-                new Segment(files, directory, bases.get(bases.size() - 1)).keepAsUnreadable();
+                state.kept.keep(new Segment(files, directory, bases.get(bases.size() - 1)));
             }
             Segment last = new Segment(files, directory, bases.get(bases.size() - 1));
             last.index().delete();

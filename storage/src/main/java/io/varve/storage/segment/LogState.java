@@ -19,6 +19,7 @@ final class LogState {
     final LogOffsets offsets;
     final LogHealth health;
     final LogHoles holes = new LogHoles(this);
+    final KeptFiles kept = new KeptFiles(this);
 
     /** Has an offset checked for damage. It is set once, before the log is used. */
     LongConsumer suspect = offset -> {};

@@ -12,7 +12,9 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.TreeSet;
 
 /**
  * Writes one patch into a sealed segment (H3). A patch that fits overwrites only the gap's bytes, so a crash leaves at worst the same hole.
@@ -33,6 +35,7 @@ final class PatchWriter {
     private final long replacedEnd; // of the old bytes that the patch replaces
     private final long shiftBytes; // by which the bytes after those move
     private final Path temporary;
+    private final NavigableSet<Long> skipped = new TreeSet<>(); // the old positions at which the copy could not read
 
     PatchWriter(LogState state, Patch patch) {
         this.state = state;
@@ -81,14 +84,20 @@ final class PatchWriter {
         });
     }
 
-    /** Leaves zeros for the blocks that cannot be read, which belong to other holes. */
+    /** Leaves zeros for the blocks that cannot be read. They need not belong to a known hole. */
     private void copy(StoreFile source, long from, long until, StoreFile target, long shift) throws IOException {
         long end = Math.min(until, source.size());
         ByteBuffer block = ByteBuffer.allocate(COPY_BYTES);
         for (long at = from; at < end; ) {
             int read = source.read(block.clear().limit((int) Math.min(COPY_BYTES, end - at)), at);
             target.writeFully(block.flip(), at + shift);
+            if (read == 0) {
+                skipped.add(at);
+            }
             at = read > 0 ? at + read : nextToTry(at);
+        }
+        if (Math.max(from, end) < until) {
+            skipped.add(Math.max(from, end));
         }
     }
 
@@ -100,8 +109,10 @@ final class PatchWriter {
     }
 
     void commit(LogWriter writer, ColdReads reads) throws IOException {
+        List<Long> suspects = skippedOffsets();
         Segment patched = copies ? swap(writer) : overwrite(writer);
         reads.verifier().rescan(rest(patched, patch.baseOffset(), position));
+        suspects.forEach(reads.verifier()::examine);
         Gap again = state.holes.at(patch.endOffset() - 1);
         if (again != null) {
             state.holes.replace(again.baseOffset(), again.endOffset(), List.of(again.inNewFile()));
@@ -116,6 +127,27 @@ final class PatchWriter {
                 return true;
             });
         }
+    }
+
+    /** Returns the last offset of each index interval in which the copy has skipped bytes. */
+    private List<Long> skippedOffsets() throws IOException {
+        if (skipped.isEmpty()) {
+            return List.of();
+        }
+        List<Long> offsets = new ArrayList<>();
+        long from = 0;
+        for (IndexEntry entry : old.index().entries()) {
+            if (entry.position() > from && entry.offset() < old.endOffset()) {
+                if (!skipped.subSet(from, (long) entry.position()).isEmpty()) {
+                    offsets.add(entry.offset() - 1);
+                }
+                from = entry.position();
+            }
+        }
+        if (skipped.last() >= from) {
+            offsets.add(old.endOffset() - 1);
+        }
+        return offsets;
     }
 
     /** Returns the gap from this batch on, as it lies in the patched segment. */
@@ -160,10 +192,8 @@ final class PatchWriter {
             others.add(rest(next, patch.endOffset(), position + patch.sizeBytes()));
         }
         try {
-            if (!others.isEmpty()
-                    && files.exists(old.path())
-                    && state.holes.in(old).stream().anyMatch(Gap::needsNewFile)) {
-                old.keepAsUnreadable();
+            if (!skipped.isEmpty() || (gap.needsNewFile() && patch.endOffset() < gap.endOffset())) {
+                state.kept.keep(old); // It has batches that the copy lacks, and may become readable again.
             }
             files.rename(temporary, next.path());
             files.forceDirectory(state.directory);

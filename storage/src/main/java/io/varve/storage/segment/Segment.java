@@ -165,14 +165,6 @@ final class Segment {
         explicitPath = to;
     }
 
-    /** Moves the file to a name that no reader uses, unless an earlier one has that name. */
-    synchronized void keepAsUnreadable() throws IOException {
-        Path aside = directory.resolve(SegmentNames.of(baseOffset, SegmentNames.UNREADABLE));
-        if (!files.exists(aside)) {
-            files.rename(path(), aside);
-        }
-    }
-
     /** Closes the readers' file handle as soon as no reader has it. */
     synchronized void closeIfUnused() throws IOException {
         usedRecently = false;

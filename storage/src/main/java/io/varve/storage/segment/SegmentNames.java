@@ -26,7 +26,7 @@ final class SegmentNames {
     /** A copy of a segment with a patch, while it is being written (H3). */
     static final String PATCHING = ".patching.tmp";
 
-    /** A segment file with I/O errors, which is kept until the log has no holes. */
+    /** A segment file that could not be read completely, and that another file has replaced. */
     static final String UNREADABLE = ".unreadable";
 
     private static final int DIGITS = 20;

@@ -214,6 +214,16 @@ record SegmentRepair(LogState state, LogWriter writer, ColdReads reads, Producer
     }
 
     @Override
+    public boolean hasKeptFiles() {
+        return state.kept.areDeletable();
+    }
+
+    @Override
+    public CompletableFuture<Void> deleteKeptFiles() {
+        return writer.submitAction(Step.CHANGE, state.kept::delete);
+    }
+
+    @Override
     public void abandonStartSnapshot() throws LogException {
         try {
             producers.deleteDamagedAtStart();

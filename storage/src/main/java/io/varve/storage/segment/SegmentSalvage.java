@@ -4,12 +4,12 @@ package io.varve.storage.segment;
 import io.varve.record.BatchCheck;
 import io.varve.record.BatchHeader;
 import io.varve.storage.file.FileStore;
-import io.varve.storage.file.SmallFile;
 import io.varve.storage.file.StoreFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +22,6 @@ public final class SegmentSalvage {
     private static final long UNKNOWN = -1;
     private static final int SEARCH_BYTES_MAX = 64 << 20;
     private static final int BLOCK_BYTES = 64 << 10;
-    private static final long COMPACTION_MAGIC = 0x5652_5643_4f4d_5031L; // VRVCOMP1
 
     private final StoreFile file;
     private final Listener listener;
@@ -53,8 +52,7 @@ public final class SegmentSalvage {
     public static void read(FileStore files, Path segment, Listener listener) throws IOException {
         try (StoreFile file = files.open(segment, FileStore.Mode.READ)) {
             SegmentSalvage salvage = new SegmentSalvage(file, listener);
-            String name = String.valueOf(segment.getFileName());
-            long base = SegmentNames.offset(name, SegmentNames.LOG).orElse(UNKNOWN);
+            long base = baseOffset(segment).orElse(UNKNOWN);
             if (base != UNKNOWN) {
                 salvage.loadIndex(new IndexFile(files, segment.resolveSibling(""), SegmentNames.INDEX, base));
                 salvage.expectedOffset = base;
@@ -67,12 +65,12 @@ public final class SegmentSalvage {
 
     /** Returns the offset below which compaction may have removed tombstones and markers from the log in this directory. */
     public static long tombstoneHorizon(FileStore files, Path log) throws IOException {
-        Path path = log.resolve(CompactionFile.NAME);
-        return !files.exists(path)
-                ? 0
-                : SmallFile.read(files, path, COMPACTION_MAGIC)
-                        .map(bytes -> CompactionMark.of(bytes).tombstoneHorizon())
-                        .orElse(Long.MAX_VALUE);
+        return CompactionFile.read(files, log).tombstoneHorizon();
+    }
+
+    /** Returns the base offset in the name of a segment file, or empty for any other name. */
+    public static OptionalLong baseOffset(Path segment) {
+        return SegmentNames.offset(String.valueOf(segment.getFileName()), SegmentNames.LOG);
     }
 
     private void loadIndex(IndexFile index) {

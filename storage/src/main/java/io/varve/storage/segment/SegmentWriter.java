@@ -58,12 +58,10 @@ final class SegmentWriter {
                 }
             }
         }
-        if (files.exists(segment.path())) {
-            segment.keepAsUnreadable();
-        }
+        state.suspect.accept(segment.baseOffset()); // First, so that it runs before any deletion of kept files.
+        state.kept.keep(segment);
         files.open(segment.path(), FileStore.Mode.CREATE).close();
         files.forceDirectory(state.directory);
-        state.suspect.accept(segment.baseOffset());
         return files.open(segment.path(), FileStore.Mode.WRITE);
     }
 

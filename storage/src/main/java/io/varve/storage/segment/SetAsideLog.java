@@ -12,22 +12,37 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 
-/** Reads batches for a repair from a log that a new copy has replaced (H5). It changes no file. <i>Immutable.</i> */
-public record SetAsideLog(FileStore files, Path directory) {
+/** Reads batches for a repair from files with this suffix, which no log in service uses (H5). It changes no file. <i>Immutable.</i> */
+public record SetAsideLog(FileStore files, Path directory, String suffix) {
+    /** Returns the segments of a log that a new copy has replaced. */
+    public static SetAsideLog segmentsIn(FileStore files, Path directory) {
+        return new SetAsideLog(files, directory, SegmentNames.LOG);
+    }
+
+    /** Returns each kind of {@link KeptFiles}. */
+    public static List<SetAsideLog> keptIn(FileStore files, Path directory) {
+        return KeptFiles.SUFFIXES.stream()
+                .map(suffix -> new SetAsideLog(files, directory, suffix))
+                .toList();
+    }
+
     /** Works like {@link io.varve.storage.LogRepair#donate}. */
     public Optional<Donation> donate(long offset, long endOffset, int leaderEpoch, int maxBytes) throws IOException {
-        Optional<Long> base = SegmentNames.offsets(files, directory, SegmentNames.LOG).stream()
+        Optional<Long> base = SegmentNames.offsets(files, directory, suffix).stream()
                 .filter(each -> each <= offset)
                 .max(Long::compare);
         if (base.isEmpty()) {
             return Optional.empty();
         }
+        // H11: before the batches, because a directory that is deleted in between would pass for uncompacted.
+        long compactedEnd = CompactionFile.read(files, directory).changedEndOffset();
         Segment segment = new Segment(files, directory, base.get());
         EpochChain chain = EpochChain.EMPTY.with(new EpochEntry(leaderEpoch, 0));
         ByteArrayOutputStream found = new ByteArrayOutputStream();
-        try (StoreFile file = TolerantFile.open(files, segment.path())) {
+        try (StoreFile file = TolerantFile.open(files, directory.resolve(SegmentNames.of(base.get(), suffix)))) {
             HeaderWalk walk = find(segment, file, offset);
             int maxBatchBytes = LogSettings.DEFAULT.maxBatchBytes();
             try (BatchScan scan =
@@ -40,17 +55,20 @@ public record SetAsideLog(FileStore files, Path directory) {
                 }
             }
         }
-        long compactedEnd = CompactionFile.changedEndOffset(files, directory);
         return found.size() == 0
                 ? Optional.empty()
                 : Optional.of(new Donation(ByteBuffer.wrap(found.toByteArray()), compactedEnd));
     }
 
-    private static HeaderWalk find(Segment segment, StoreFile file, long offset) throws IOException {
+    private HeaderWalk find(Segment segment, StoreFile file, long offset) throws IOException {
         segment.index().openDamaged();
+        IndexEntry first = new IndexEntry(segment.baseOffset(), 0, SegmentIndex.NO_TIMESTAMP);
         IndexEntry from = segment.index().entries().stream()
                 .filter(entry -> entry.offset() <= offset)
-                .reduce(new IndexEntry(segment.baseOffset(), 0, SegmentIndex.NO_TIMESTAMP), (before, next) -> next);
-        return BatchFinder.walk(file, file.size(), from, offset);
+                .reduce(first, (before, next) -> next);
+        HeaderWalk walk = BatchFinder.walk(file, file.size(), from, offset);
+        // The index of a kept file belongs to its replacement, which may have other positions.
+        boolean isMisled = walk.previousPosition() < 0 && !walk.next() && !suffix.equals(SegmentNames.LOG);
+        return isMisled ? BatchFinder.walk(file, file.size(), first, offset) : walk;
     }
 }

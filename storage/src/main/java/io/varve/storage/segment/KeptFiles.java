@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.storage.segment;
+
+import io.varve.storage.file.FileStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * The files in a log's directory that have batches but are not segments. They may have the last intact copy of a batch, so they are donors (H5),
+ * and are deleted like a replaced log (H10).
+ *
+ * <p>Any thread may call {@link #areDeletable}. The other methods are <i>confined to recovery and the log's I/O task</i>.
+ */
+final class KeptFiles {
+    static final List<String> SUFFIXES = List.of(SegmentNames.UNREADABLE, SegmentNames.SALVAGED);
+
+    private final LogState state;
+    private volatile boolean exist; // volatile: read by any thread, which thus need not list the directory
+
+    KeptFiles(LogState state) {
+        this.state = state;
+    }
+
+    static boolean isKept(String name) {
+        return SUFFIXES.stream().anyMatch(name::endsWith);
+    }
+
+    /** Notes that recovery has found such a file. */
+    void found() {
+        exist = true;
+    }
+
+    /** Moves a segment's file to a name that no reader uses, unless the file is missing or an earlier one has that name. */
+    void keep(Segment segment) throws IOException {
+        FileStore files = state.home.files();
+        Path aside = state.directory.resolve(SegmentNames.of(segment.baseOffset(), SegmentNames.UNREADABLE));
+        if (files.exists(segment.path()) && !files.exists(aside)) {
+            exist = true;
+            files.rename(segment.path(), aside);
+        }
+    }
+
+    /** Returns whether there are such files, and the log itself has no use for them. */
+    boolean areDeletable() {
+        return exist && state.health.isReadable() && state.holes.gaps().isEmpty();
+    }
+
+    void delete() throws IOException {
+        if (!areDeletable()) {
+            return;
+        }
+        FileStore files = state.home.files();
+        for (String suffix : SUFFIXES) {
+            for (long base : SegmentNames.offsets(files, state.directory, suffix)) {
+                files.delete(state.directory.resolve(SegmentNames.of(base, suffix)));
+            }
+        }
+        exist = false;
+    }
+}
