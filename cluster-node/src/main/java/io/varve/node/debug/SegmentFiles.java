@@ -38,10 +38,14 @@ final class SegmentFiles implements RecordDump.Source {
             final List<String> lacking = new ArrayList<>();
             long nextOffset = -1;
             long damaged;
+            long endOffset; // H9: a segment that was sealed at the recovery point can have batches beyond it.
 
             @Override
             public void intact(long position, ByteBuffer batch, boolean isCorrected) throws IOException {
                 long base = BatchHeader.baseOffset(batch, 0);
+                if (base >= endOffset) {
+                    return;
+                }
                 if (nextOffset >= 0 && base > nextOffset) {
                     lacking.add("offsets " + nextOffset + " to " + (base - 1) + " could not be read from " + path);
                 }
@@ -55,8 +59,12 @@ final class SegmentFiles implements RecordDump.Source {
                 damaged++;
             }
         };
-        for (Path segment : Files.isDirectory(path) ? RecordDump.segments(path) : List.of(path)) {
-            SegmentSalvage.read(new RealFiles(), segment, pass);
+        List<Path> segments = Files.isDirectory(path) ? RecordDump.segments(path) : List.of(path);
+        for (int i = 0; i < segments.size(); i++) {
+            pass.endOffset = i + 1 < segments.size()
+                    ? SegmentSalvage.baseOffset(segments.get(i + 1)).orElse(Long.MAX_VALUE)
+                    : Long.MAX_VALUE;
+            SegmentSalvage.read(new RealFiles(), segments.get(i), pass);
         }
         damagedBatches = pass.damaged;
         gaps = pass.lacking;

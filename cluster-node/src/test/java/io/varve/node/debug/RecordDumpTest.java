@@ -51,6 +51,17 @@ class RecordDumpTest {
     }
 
     @Test
+    void shouldOmitBatchesThatTheNextSegmentHasReplaced() throws IOException { // H9
+        segment(data(-1, "last"), data(-1, "abandoned"));
+        nextOffset--;
+        segment(data(-1, "new"));
+
+        new RecordDump(new PrintWriter(out), false).print(directory);
+
+        assertThat(field("value")).endsWith("last", "new");
+    }
+
+    @Test
     void shouldShowOutcomesAndMarkersOnRequest() throws IOException {
         new RecordDump(new PrintWriter(out), true).print(directory);
 

@@ -24,6 +24,8 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -116,13 +118,20 @@ public final class LogCopy {
 
     private void scan(List<JournaledBatch> journaled) throws IOException {
         // BASE-END.swap, of an interrupted compaction, sorts before the segments that it replaces.
-        List<String> names = files.list(folder).stream()
-                .filter(name -> name.matches("\\d{20}(\\.log|\\.salvaged|-\\d{20}\\.swap)"))
-                .sorted()
-                .toList();
-        firstOffset = names.isEmpty() ? 0 : Long.parseLong(names.get(0).substring(0, 20));
-        for (String name : names) {
-            scan(folder.resolve(name), Long.parseLong(name.substring(0, 20)));
+        List<Path> segments = named("\\.log|-\\d{20}\\.swap");
+        List<Path> spares = new ArrayList<>(named("\\.salvaged|\\.unreadable"));
+        firstOffset = Stream.concat(segments.stream(), spares.stream())
+                .mapToLong(LogCopy::baseOffset)
+                .min()
+                .orElse(0);
+        for (int i = 0; i < segments.size(); i++) {
+            // H9: a segment that was sealed at the recovery point can have batches beyond its end.
+            Path segment = segments.get(i);
+            boolean isSealed = i + 1 < segments.size() && segment.toString().endsWith(".log");
+            long end = isSealed ? baseOffset(segments.get(i + 1)) : Long.MAX_VALUE;
+            if (!scan(segment, batch -> BatchHeader.baseOffset(batch, 0) < end)) {
+                spares.add(segment);
+            }
         }
         for (JournaledBatch piece : journaled) {
             ByteBuffer batch = piece.readIntact(files);
@@ -138,26 +147,69 @@ public final class LogCopy {
                 runs.put(Math.max(run.baseOffset, endOffset()), run);
             }
         }
-        endsInDamage = damagedAfterOffset >= endOffset();
         tombstoneHorizon = Math.min(endOffset(), SegmentSalvage.tombstoneHorizon(files, folder));
+        spares.forEach(this::fillGapsFrom);
+        endsInDamage = damagedAfterOffset >= endOffset();
     }
 
-    private void scan(Path file, long baseOffset) throws IOException {
-        SegmentSalvage.read(files, file, new SegmentSalvage.Listener() {
-            private long nextOffset = baseOffset;
+    private List<Path> named(String suffixPattern) throws IOException {
+        return files.list(folder).stream()
+                .filter(name -> name.matches("\\d{20}(" + suffixPattern + ")"))
+                .sorted()
+                .map(folder::resolve)
+                .toList();
+    }
+
+    private static long baseOffset(Path file) {
+        return Long.parseLong(String.valueOf(file.getFileName()), 0, 20, 10);
+    }
+
+    /** Adds batches that the log no longer uses, and that it may have replaced with others. */
+    private void fillGapsFrom(Path spare) {
+        found.clear();
+        try {
+            scan(spare, this::fillsGap);
+        } catch (IOException e) {
+            LOG.warn("{} cannot be read: {}", spare, e.toString());
+        }
+        found.forEach(run -> runs.put(run.baseOffset, run));
+    }
+
+    private boolean fillsGap(ByteBuffer batch) {
+        long base = BatchHeader.baseOffset(batch, 0);
+        int epoch = BatchHeader.partitionLeaderEpoch(batch, 0);
+        Map.Entry<Long, Run> before = runs.lowerEntry(BatchHeader.nextOffset(batch, 0));
+        if (base < tombstoneHorizon || (before != null && before.getValue().endOffset > base)) { // H11
+            return false;
+        }
+        int chained = EpochEntry.epochAt(chain, base);
+        return chained > 0 ? epoch == chained : before == null || epoch >= before.getValue().epoch; // H2
+    }
+
+    /** Adds the file's intact batches that are wanted, and returns whether all were. */
+    private boolean scan(Path file, Predicate<ByteBuffer> isWanted) throws IOException {
+        var listener = new SegmentSalvage.Listener() {
+            long nextOffset = baseOffset(file);
+            boolean tookAll = true;
 
             @Override
             public void intact(long position, ByteBuffer batch, boolean isCorrected) {
-                add(file, position, batch, isCorrected);
-                nextOffset = BatchHeader.nextOffset(batch, 0);
+                if (isWanted.test(batch)) {
+                    add(file, position, batch, isCorrected);
+                    nextOffset = BatchHeader.nextOffset(batch, 0);
+                } else {
+                    tookAll = false;
+                }
             }
 
             @Override
             public void damaged(long offset, int crc) {
-                damagedCrcs.put(offset, crc);
+                damagedCrcs.putIfAbsent(offset, crc);
                 damagedAfterOffset = Math.max(damagedAfterOffset, nextOffset);
             }
-        });
+        };
+        SegmentSalvage.read(files, file, listener);
+        return listener.tookAll;
     }
 
     private void add(Path file, long position, ByteBuffer batch, boolean isCorrected) {
