@@ -9,12 +9,16 @@ import io.varve.record.BatchCodec;
 import io.varve.record.BatchFilter;
 import io.varve.storage.LogException.Kind;
 import io.varve.storage.LogRepair.Outcome;
+import io.varve.storage.file.FileStore;
+import io.varve.storage.file.StoreFile;
 import io.varve.storage.testkit.SimFs;
+import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -219,6 +223,30 @@ class HoleTest extends LogFixture {
         assertThat(filesNamed(".unreadable")).hasSize(1);
         repair();
         assertWhole();
+    }
+
+    @Test
+    void shouldReadOnlyTheDamagedBatchWhenItChecksAHoleAgain() throws Exception {
+        write();
+        inject(Fault.PAYLOAD, SECOND);
+        scrub();
+        directory.close();
+        AtomicLong bytesRead = new AtomicLong();
+        directory =
+                Directories.open(counting(FileStore.class, files.newProcess(), bytesRead), Directories.ROOT, SETTINGS);
+        bytesRead.set(0);
+
+        directory.find(Directories.LOG).orElseThrow().repair().recheck().join();
+
+        assertThat(bytesRead).hasValueBetween(1, 100);
+    }
+
+    private static <T> T counting(Class<T> type, Object target, AtomicLong bytesRead) {
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, args) -> {
+            Object result = method.invoke(target, args);
+            bytesRead.addAndGet(method.getName().equals("read") ? (int) result : 0);
+            return result instanceof StoreFile ? counting(StoreFile.class, result, bytesRead) : result;
+        }));
     }
 
     @Test

@@ -86,6 +86,9 @@ final class HoleSearch implements Closeable {
     String verifyPast(long lastOffset) throws IOException {
         int maxBatchBytes = state.settings().maxBatchBytes();
         try (BatchScan scan = new BatchScan(file, position, sizeBytes, offset, maxBatchBytes, state.chain())) {
+            if (lastOffset <= offset) { // Each round of a repair checks every hole like this, while appends wait.
+                scan.limitReadAhead(position);
+            }
             while (offset < endOffset) {
                 if (!scan.next()) {
                     return scan.problem() == null || position >= file.size() ? "the file ends here" : scan.problem();
