@@ -226,6 +226,20 @@ class HoleTest extends LogFixture {
     }
 
     @Test
+    void shouldStartWithIndexFilesThatCannotBeOpened() throws Exception {
+        write();
+        directory.close();
+        for (Path index : filesNamed("index")) {
+            files.remove(index);
+            files.createDirectories(index);
+        }
+
+        open();
+
+        assertWhole();
+    }
+
+    @Test
     void shouldReadOnlyTheDamagedBatchWhenItChecksAHoleAgain() throws Exception {
         write();
         inject(Fault.PAYLOAD, SECOND);

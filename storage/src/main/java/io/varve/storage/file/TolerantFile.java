@@ -40,6 +40,14 @@ public final class TolerantFile implements StoreFile {
         }
     }
 
+    /** Returns whether a file for which an {@code open} has failed cannot be opened for reading either, so that the fault is its own. */
+    public static boolean cannotBeOpened(FileStore files, Path path, IOException failure) throws IOException {
+        requireFaultOfFile(failure);
+        try (TolerantFile probe = open(files, path)) {
+            return !probe.isOpen();
+        }
+    }
+
     /** Throws a failure that says nothing about the file. */
     public static void requireFaultOfFile(IOException e) throws IOException {
         if (e instanceof ClosedChannelException

@@ -141,10 +141,24 @@ final class IndexFile {
         if (!files.exists(path())) {
             return;
         }
-        try (StoreFile file = files.open(path(), FileStore.Mode.WRITE)) {
+        try (StoreFile file = openOrReplace()) {
             file.truncate((long) count * ENTRY_BYTES);
             FlushFailedException.force(file);
         }
+    }
+
+    /** H1: an index is only a hint, so a file that cannot be opened must not fail its storage directory. */
+    private StoreFile openOrReplace() throws IOException {
+        try {
+            return files.open(path(), FileStore.Mode.WRITE);
+        } catch (IOException e) {
+            if (!TolerantFile.cannotBeOpened(files, path(), e)) {
+                throw e;
+            }
+        }
+        delete();
+        FlushFailedException.forceDirectory(files, directory);
+        return files.open(path(), FileStore.Mode.CREATE);
     }
 
     void delete() throws IOException {

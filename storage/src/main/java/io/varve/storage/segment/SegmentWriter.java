@@ -51,11 +51,8 @@ final class SegmentWriter {
         try {
             return files.open(segment.path(), FileStore.Mode.WRITE);
         } catch (IOException e) {
-            TolerantFile.requireFaultOfFile(e);
-            try (TolerantFile probe = TolerantFile.open(files, segment.path())) {
-                if (probe.isOpen()) {
-                    throw e; // The fault is not that of this file.
-                }
+            if (!TolerantFile.cannotBeOpened(files, segment.path(), e)) {
+                throw e;
             }
         }
         state.suspect.accept(segment.baseOffset()); // First, so that it runs before any deletion of kept files.
