@@ -224,7 +224,12 @@ final class RoleTransitions {
         try {
             TopicSettings settings = settings(topic.get());
             PartitionLog log = directory.create(logId(id), settings.log());
-            log.damage().ifPresent(damage -> damaged.foundAtOpen(id));
+            if (log.damage().isPresent()) {
+                damaged.foundAtOpen(id);
+            } else if (log.writtenEndOffset() == 0
+                    && image.broker(nodeId).filter(self -> self.isDamaged(id)).isPresent()) {
+                damaged.started(id); // The report concerned an earlier replica, which was removed (P43).
+            }
             Partition partition = Partition.open(name, settings.replica(), log, runtime);
             table.put(new HostedPartition(topic.get().name(), partition, log));
             return Optional.of(partition);

@@ -8,6 +8,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.varve.metadata.command.BrokerRef;
+import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataDelta;
@@ -19,6 +20,7 @@ import io.varve.metadata.image.MetadataRecord.TopicModeRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.RemotePrefix;
+import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.image.TopicMode;
 import io.varve.metadata.image.TopicRestore;
 import io.varve.metadata.stream.MetadataUpdate;
@@ -59,6 +61,7 @@ class RoleTransitionsTest {
     private static final UUID DIRECTORY = new UUID(2, 2);
 
     private final AtomicInteger flushes = new AtomicInteger();
+    private final List<CommandBody> reports = new ArrayList<>();
     private final LoopGroup loops = new LoopGroup(1, 0);
     private final PartitionTable table = new PartitionTable();
     private final DataDirectory directory;
@@ -73,7 +76,10 @@ class RoleTransitionsTest {
                 directory,
                 TestReplicas.runtime(loops, 1),
                 table,
-                new DamagedReplicas(() -> new BrokerRef(1, 1), report -> new CompletableFuture<>()),
+                new DamagedReplicas(() -> new BrokerRef(1, 1), report -> {
+                    reports.add(report);
+                    return new CompletableFuture<>();
+                }),
                 TopicSettings::of);
         flushes.set(0);
     }
@@ -214,6 +220,16 @@ class RoleTransitionsTest {
                 new PartitionRecord(TOPIC, unclean)));
 
         assertThat(transitions.uncleanElections()).isEqualTo(reported);
+    }
+
+    @Test
+    void shouldReportAFreshStartIfTheDamageOfANewReplicaBelongedToARemovedOne() { // P43
+        List<ReplicaId> replica = List.of(new ReplicaId(TOPIC, 0));
+        apply(List.of(new BrokerRecord(self().damaged(replica))));
+
+        createTopic();
+
+        assertThat(reports).containsExactly(new CommandBody.ReportFreshStart(new BrokerRef(1, 1), replica));
     }
 
     private PartitionLog log(int partition) {
