@@ -5,6 +5,7 @@ import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.storage.Chunk;
 import io.varve.storage.EpochEntry;
+import io.varve.storage.Hole;
 import io.varve.storage.LogException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -30,6 +31,8 @@ public final class MemoryLog implements ReplicaLog {
 
     /** Asynchronous calls that wait for {@link #complete}. */
     public final Queue<Runnable> completions = new ArrayDeque<>();
+
+    public final List<Hole> holes = new ArrayList<>();
 
     public long start;
     public long durableStart; // The start that a restart finds.
@@ -311,6 +314,11 @@ public final class MemoryLog implements ReplicaLog {
     @Override
     public List<EpochEntry> epochChain() {
         return List.copyOf(chain);
+    }
+
+    @Override
+    public List<Hole> holes() {
+        return List.copyOf(holes);
     }
 
     @Override

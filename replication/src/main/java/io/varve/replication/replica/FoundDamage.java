@@ -59,11 +59,21 @@ public final class FoundDamage {
                 : holes.isEmpty() ? null : holes.get(0).detail();
     }
 
-    /** Throws the exception that stops the replica, if it is damaged, cannot be patched, and another complete copy is available. */
+    /** Throws the exception that stops the replica, if it is damaged, cannot wait for a patch, and another complete copy is available. */
     void stopIfReplaceable() {
-        if (!isRepairable() && description() != null && hasOtherCopy()) {
+        if ((!isRepairable() || isBeingAdded()) && description() != null && hasOtherCopy()) {
             throw new DamageException("partition " + partition + ": this replica is damaged: " + description());
         }
+    }
+
+    /** H10: when such a replica joins the ISR, its reassignment may remove the last copy of what its holes lack. */
+    private boolean isBeingAdded() {
+        PartitionState state = current.metadata;
+        int self = current.settings.nodeId();
+        return state != null
+                && state.assignment().added().contains(self)
+                && !state.isr().contains(self)
+                && !state.elr().contains(self);
     }
 
     /** Returns whether another member of the ISR or the ELR is on an eligible node. */

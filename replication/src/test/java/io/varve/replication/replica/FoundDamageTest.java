@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.replication.replica;
+
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.varve.replication.DamageException;
+import io.varve.replication.MemoryLog;
+import io.varve.replication.ReplicaSettings;
+import io.varve.replication.protocol.NodeRegistry;
+import io.varve.replication.protocol.PartitionState;
+import io.varve.storage.Durability;
+import io.varve.storage.Hole;
+import java.util.List;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+
+class FoundDamageTest {
+    @Test
+    void shouldKeepAReplicaWithAHoleInService() { // H6
+        assertThatCode(withHole(List.of(), List.of(2))::stopIfReplaceable).doesNotThrowAnyException();
+        assertThatCode(withHole(List.of(1), List.of(2, 1))::stopIfReplaceable).doesNotThrowAnyException();
+    }
+
+    @Test
+    void shouldStopAReplicaWithAHoleBeforeItCompletesAReassignment() { // H10
+        assertThatThrownBy(withHole(List.of(1), List.of(2))::stopIfReplaceable).isInstanceOf(DamageException.class);
+    }
+
+    /** Returns the state of node 1, which follows node 2. */
+    private static FoundDamage withHole(List<Integer> added, List<Integer> isr) {
+        RoleState state = new RoleState(new ReplicaSettings(1, Durability.FLUSHED, false, 1 << 20, 1 << 20));
+        state.metadata = new PartitionState(
+                2, 1, 1, new PartitionState.Assignment(List.of(2, 1), added, 0), isr, List.of(), 1, 0);
+        MemoryLog log = new MemoryLog();
+        log.holes.add(new Hole(3, 5, "a wrong checksum"));
+        FoundDamage damage = new FoundDamage("orders-0", state, log);
+        damage.onMembers(new RepairingNodes());
+        return damage;
+    }
+
+    private record RepairingNodes() implements NodeRegistry {
+        @Override
+        public long metadataIndex() {
+            return 1;
+        }
+
+        @Override
+        public OptionalLong brokerEpoch(int nodeId) {
+            return OptionalLong.of(1);
+        }
+
+        @Override
+        public boolean isEligible(int nodeId) {
+            return true;
+        }
+
+        @Override
+        public boolean allowsRepair() {
+            return true;
+        }
+    }
+}
