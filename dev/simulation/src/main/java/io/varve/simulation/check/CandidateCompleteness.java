@@ -54,8 +54,10 @@ final class CandidateCompleteness extends Invariant {
             return;
         }
         ReplicaView view = evidence.cluster.replica(replica.node, partition.id);
-        if (view == null || view.isSound()) {
-            PartitionImage image = Objects.requireNonNull(partition.image);
+        PartitionImage image = Objects.requireNonNull(partition.image);
+        // H9: damage can look torn, so the logs are compared before such a member leads.
+        boolean isDoubted = replica.hasRotted && image.lastKnownElr().contains(replica.node);
+        if (!isDoubted && (view == null || view.isSound())) {
             fail(
                     partition.id,
                     "node " + replica.node + " of isr " + image.isr() + " and elr " + image.elr()

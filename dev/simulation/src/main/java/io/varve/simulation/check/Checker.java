@@ -167,6 +167,7 @@ public final class Checker implements WorldEvents, ClientEvents {
     public void rotted(int node, LogId id, long endOffset, List<BatchSeen> tail) {
         ReplicaMirror replica = evidence.replica(node, id);
         MirrorLog before = replica.awaitsRecovery ? replica.before : replica.log;
+        replica.hasRotted = true;
         // Recovery can find the batches of a write that had failed.
         tail.stream().filter(batch -> batch.baseOffset() == before.endOffset()).forEachOrdered(before::append);
         // Of an older copy of the disk nobody was told what it holds.

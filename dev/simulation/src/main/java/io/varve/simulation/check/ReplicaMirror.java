@@ -14,6 +14,9 @@ final class ReplicaMirror {
     /** What was there when the process ended, until its successor has opened the log. */
     MirrorLog before = new MirrorLog();
 
+    /** Whether damage has ever kept one of its recoveries from being compared with what it had flushed. */
+    boolean hasRotted;
+
     /** What it held when damage last took it out of service. It may continue with a prefix of that (H9). */
     MirrorLog stopped = new MirrorLog();
 
