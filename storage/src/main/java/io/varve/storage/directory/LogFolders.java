@@ -6,8 +6,10 @@ import io.varve.storage.LogException;
 import io.varve.storage.LogException.Kind;
 import io.varve.storage.LogId;
 import io.varve.storage.file.FileStore;
+import io.varve.storage.file.TolerantFile;
 import io.varve.storage.segment.SetAsideLog;
 import java.io.IOException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -86,25 +88,28 @@ final class LogFolders {
 
     void delete(LogId id) throws IOException {
         deleteFolder(logs.resolve(id + DELETED)); // left by an interrupted deletion
+        if (files.exists(logs.resolve(id + DELETED))) { // It cannot be deleted.
+            files.rename(logs.resolve(id + DELETED), logs.resolve(unusedName(id, DELETED)));
+        }
         renameLog(id, id + DELETED);
         deleteFolder(logs.resolve(id + DELETED));
     }
 
     void setAside(LogId id) throws IOException {
-        moveAside(id, STRAY);
+        renameLog(id, unusedName(id, STRAY));
     }
 
     void setAsideDamaged(LogId id) throws IOException {
-        moveAside(id, DAMAGED);
+        renameLog(id, unusedName(id, DAMAGED));
     }
 
-    /** Moves the log to an unused name. The current time may be in use, because the clock can move backwards. */
-    private void moveAside(LogId id, String suffix) throws IOException {
+    /** The current time may be in use, because the clock can move backwards. */
+    private String unusedName(LogId id, String suffix) throws IOException {
         long millis = clock.millis();
         while (files.exists(logs.resolve(id + "." + millis + suffix))) {
             millis++;
         }
-        renameLog(id, id + "." + millis + suffix);
+        return id + "." + millis + suffix;
     }
 
     private void renameLog(LogId id, String name) throws IOException {
@@ -152,15 +157,19 @@ final class LogFolders {
             copies.add(SetAsideLog.segmentsIn(files, folder));
             copies.addAll(SetAsideLog.keptIn(files, folder));
         }
+        LogException failure = null;
         for (SetAsideLog copy : copies) {
             try {
                 Optional<Donation> found = copy.donate(offset, endOffset, leaderEpoch, maxBytes);
                 if (found.isPresent()) {
                     return found;
                 }
-            } catch (IOException e) {
-                throw LogException.of(copy.directory() + ": reading offset " + offset, e);
+            } catch (IOException e) { // Another copy may still have the batch.
+                failure = LogException.of(copy.directory() + ": reading offset " + offset, e);
             }
+        }
+        if (failure != null) {
+            throw failure;
         }
         return Optional.empty();
     }
@@ -203,9 +212,14 @@ final class LogFolders {
         if (!files.exists(folder)) {
             return;
         }
-        for (String name : files.list(folder)) {
-            files.delete(folder.resolve(name));
+        try {
+            for (String name : files.list(folder)) {
+                files.delete(folder.resolve(name));
+            }
+            files.delete(folder);
+        } catch (FileSystemException e) { // No log uses it any more, so it must not stop the others.
+            TolerantFile.requireFaultOfFile(e);
+            LOG.warn("could not delete {}: {}; delete it by hand to free its space", folder, e.toString());
         }
-        files.delete(folder);
     }
 }

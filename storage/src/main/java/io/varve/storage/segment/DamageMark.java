@@ -9,6 +9,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The marker file which records that durable data of a log is corrupt (P34). It preserves damage that a read or the scrub found across a
@@ -16,6 +18,7 @@ import java.util.Optional;
  */
 final class DamageMark {
     static final String NAME = "damaged";
+    private static final Logger LOG = LoggerFactory.getLogger(DamageMark.class);
     private static final long MAGIC = 0x5652_5644_4d47_4431L; // VRVDMGD1
 
     private DamageMark() {}
@@ -31,6 +34,15 @@ final class DamageMark {
         return Optional.of(content.map(bytes -> new Damage(
                         bytes.getLong(), StandardCharsets.UTF_8.decode(bytes).toString()))
                 .orElseGet(() -> new Damage(0, path + " marks the log as damaged, but its details cannot be read")));
+    }
+
+    /** Writes the marker if possible. Without it, a second fault such as a lost checkpoint file could hide the damage from the next start. */
+    static void tryWrite(LogState state, Damage damage) {
+        try {
+            write(state.home.files(), state.directory, damage);
+        } catch (IOException e) {
+            LOG.warn("log {}: could not be marked as damaged: {}", state.id, e.toString());
+        }
     }
 
     /** Durably writes the marker, unless the log has no directory. */

@@ -5,6 +5,7 @@ import io.varve.storage.Damage;
 import io.varve.storage.IoPool.Step;
 import io.varve.storage.LogException;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -94,6 +95,9 @@ final class DamageVerifier {
         state.holes.replace(from, search.offset(), found);
         if (found.isEmpty()) {
             segment.closeIfUnused(); // The readers' handle may belong to a file that has been replaced.
+        }
+        if (!found.isEmpty() && !state.home.files().exists(state.directory)) { // H10: no patch could be written.
+            writer.fail("reading", new NoSuchFileException(state.directory.toString()));
         }
         sealHoles();
         for (Gap gap : added) {

@@ -23,7 +23,8 @@ final class KeptFiles {
     }
 
     static boolean isKept(String name) {
-        return SUFFIXES.stream().anyMatch(name::endsWith);
+        return SUFFIXES.stream()
+                .anyMatch(suffix -> SegmentNames.keptOffset(name, suffix).isPresent());
     }
 
     /** Notes that recovery has found such a file. */
@@ -31,14 +32,32 @@ final class KeptFiles {
         exist = true;
     }
 
-    /** Moves a segment's file to a name that no reader uses, unless the file is missing or an earlier one has that name. */
+    /** Works like {@link #moveAside}, unless an earlier file of this segment is kept. A repair that keeps failing thus cannot fill the disk. */
     void keep(Segment segment) throws IOException {
-        FileStore files = state.home.files();
-        Path aside = state.directory.resolve(SegmentNames.of(segment.baseOffset(), SegmentNames.UNREADABLE));
-        if (files.exists(segment.path()) && !files.exists(aside)) {
-            exist = true;
-            files.rename(segment.path(), aside);
+        if (!state.home.files().exists(path(segment.baseOffset(), SegmentNames.UNREADABLE))) {
+            moveAside(segment);
         }
+    }
+
+    /** Moves a segment's file to a name that no reader uses, unless the file is missing. */
+    void moveAside(Segment segment) throws IOException {
+        FileStore files = state.home.files();
+        if (files.exists(segment.path())) {
+            exist = true;
+            files.rename(segment.path(), unusedPath(segment.baseOffset(), SegmentNames.UNREADABLE));
+        }
+    }
+
+    private Path unusedPath(long baseOffset, String suffix) throws IOException {
+        Path path = path(baseOffset, suffix);
+        for (int number = 2; state.home.files().exists(path); number++) {
+            path = path(baseOffset, "." + number + suffix);
+        }
+        return path;
+    }
+
+    private Path path(long baseOffset, String suffix) {
+        return state.directory.resolve(SegmentNames.of(baseOffset, suffix));
     }
 
     /** Returns whether there are such files, and the log itself has no use for them. */
@@ -51,9 +70,9 @@ final class KeptFiles {
             return;
         }
         FileStore files = state.home.files();
-        for (String suffix : SUFFIXES) {
-            for (long base : SegmentNames.offsets(files, state.directory, suffix)) {
-                files.delete(state.directory.resolve(SegmentNames.of(base, suffix)));
+        for (String name : files.list(state.directory)) {
+            if (isKept(name)) {
+                files.delete(state.directory.resolve(name));
             }
         }
         exist = false;

@@ -107,6 +107,21 @@ final class LogRecovery {
     }
 
     Recovered recover() throws IOException {
+        try {
+            return recoverFiles();
+        } catch (IOException e) {
+            if (!state.isFaultOfItsFiles(e)) {
+                throw e;
+            }
+            long logStart = checkpoint == null ? 0 : checkpoint.logStartOffset();
+            Damage damage = new Damage(logStart, "its files cannot be used: " + e);
+            LOG.error("log {}: {}", id, damage.detail());
+            DamageMark.tryWrite(state, damage);
+            return damagedBy(damage, logStart);
+        }
+    }
+
+    private Recovered recoverFiles() throws IOException {
         if (checkpoint != null && checkpoint.isReset()) {
             return finishReset(checkpoint.logStartOffset());
         }
@@ -151,7 +166,7 @@ final class LogRecovery {
                     id,
                     e.damage.offset(),
                     e.damage.detail());
-            mark(e.damage);
+            DamageMark.tryWrite(state, e.damage);
             return damagedBy(e.damage, logStart);
         }
     }
@@ -165,15 +180,6 @@ final class LogRecovery {
         long end = Math.max(logStart, damage.offset());
         return new Recovered(
                 Segments.NONE, chain == null ? EpochChain.EMPTY : chain, logStart, end, logStart, List.of(), damage);
-    }
-
-    /** Writes the damage marker. Without it, a second fault such as a lost checkpoint file could hide the damage from the next start. */
-    private void mark(Damage damage) {
-        try {
-            DamageMark.write(files, directory, damage);
-        } catch (IOException e) {
-            LOG.warn("log {}: could not be marked as damaged: {}", id, e.toString());
-        }
     }
 
     private Recovered finishReset(long offset) throws IOException {
@@ -224,7 +230,7 @@ final class LogRecovery {
             if (bases.isEmpty() || end > bases.get(bases.size() - 1)) {
                 bases.add(end);
             } else {
-                state.kept.keep(new Segment(files, directory, bases.get(bases.size() - 1)));
+                state.kept.moveAside(new Segment(files, directory, bases.get(bases.size() - 1)));
             }
             Segment last = new Segment(files, directory, bases.get(bases.size() - 1));
             last.index().delete();
@@ -336,7 +342,14 @@ final class LogRecovery {
             throw new DamagedLogException(
                     segment.baseOffset(), segment.path() + " cannot be opened: " + stored.failure());
         }
-        return files.open(segment.path(), FileStore.Mode.WRITE);
+        try {
+            return files.open(segment.path(), FileStore.Mode.WRITE);
+        } catch (IOException e) {
+            if (state.isFaultOfItsFiles(e)) {
+                throw new DamagedLogException(segment.baseOffset(), segment.path() + " cannot be written: " + e);
+            }
+            throw e;
+        }
     }
 
     private void requireNoLoss(JournalReplay journal) throws DamagedLogException {

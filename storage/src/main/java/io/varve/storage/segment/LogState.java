@@ -5,7 +5,11 @@ import io.varve.storage.Damage;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.LogId;
 import io.varve.storage.LogSettings;
+import io.varve.storage.file.TolerantFile;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongConsumer;
@@ -56,6 +60,36 @@ final class LogState {
 
     EpochChain chain() {
         return chain;
+    }
+
+    /**
+     * Returns whether a failure concerns only this log: one of its files is missing or denies access, or its directory cannot be listed. Only an
+     * operation on a name fails like this, never the flush of an open file (P36).
+     */
+    boolean isFaultOfItsFiles(Throwable failure) {
+        if (!(failure instanceof FileSystemException e)
+                || !Path.of(String.valueOf(e.getFile())).startsWith(directory)) {
+            return false;
+        }
+        try {
+            TolerantFile.requireFaultOfFile(e);
+            boolean isRefused = e instanceof NoSuchFileException
+                    || e instanceof AccessDeniedException
+                    || "Operation not permitted".equals(e.getReason());
+            return (isRefused || !canList(directory)) && canList(home.logsDirectory());
+        } catch (IOException faultOfNode) {
+            return false;
+        }
+    }
+
+    private boolean canList(Path folder) throws IOException {
+        try {
+            home.files().list(folder);
+            return true;
+        } catch (IOException e) {
+            TolerantFile.requireFaultOfFile(e);
+            return false;
+        }
     }
 
     /** Replaces the settings. Any thread may call it. */

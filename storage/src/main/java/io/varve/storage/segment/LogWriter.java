@@ -2,6 +2,7 @@
 package io.varve.storage.segment;
 
 import io.varve.storage.Chunk;
+import io.varve.storage.Damage;
 import io.varve.storage.Durability;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.IoPool;
@@ -339,17 +340,33 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
 
     /**
      * Fails the log and takes the directory offline. The failed operation may have been a flush, so the contents of the disk are unknown
-     * (P36).
+     * (P36). A fault of the log's own files only damages the log.
      */
     LogException offline(String doing, IOException e) {
+        if (state.isFaultOfItsFiles(e)) {
+            return failDamaged(doing, e);
+        }
         LogException cause = asStorageException(doing, e);
         state.home.goOffline(cause);
         fail(doing, cause);
         return cause;
     }
 
+    /** H10: the replica finds the damage when it tries to reopen the log, and is then resumed or rebuilt. */
+    private LogException failDamaged(String doing, Throwable e) {
+        Damage damage = state.health.mark(doing + " failed: " + e);
+        DamageMark.tryWrite(state, damage);
+        LogException cause = state.health.exception(damage);
+        fail(doing, cause);
+        return cause;
+    }
+
     void fail(String doing, Throwable e) {
         if (state.health.failure() != null) {
+            return;
+        }
+        if (state.isFaultOfItsFiles(e)) {
+            var unused = failDamaged(doing, e);
             return;
         }
         LogException cause = asStorageException(doing, e);

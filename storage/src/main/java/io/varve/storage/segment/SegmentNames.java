@@ -64,6 +64,11 @@ final class SegmentNames {
         return offsets;
     }
 
+    /** Works like {@link #offset}, but also accepts the number that distinguishes kept files of one offset, as in {@code OFFSET.2.unreadable}. */
+    static OptionalLong keptOffset(String name, String suffix) {
+        return name.endsWith(suffix) ? offset(name.replaceFirst("\\.\\d+\\.", "."), suffix) : OptionalLong.empty();
+    }
+
     /** Returns the offset in the name of a file with this suffix, or empty for any other name. */
     static OptionalLong offset(String name, String suffix) {
         if (name.length() != DIGITS + suffix.length() || !name.endsWith(suffix)) {

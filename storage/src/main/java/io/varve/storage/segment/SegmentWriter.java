@@ -51,12 +51,12 @@ final class SegmentWriter {
         try {
             return files.open(segment.path(), FileStore.Mode.WRITE);
         } catch (IOException e) {
-            if (!TolerantFile.cannotBeOpened(files, segment.path(), e)) {
+            if (!state.isFaultOfItsFiles(e) && !TolerantFile.cannotBeOpened(files, segment.path(), e)) {
                 throw e;
             }
         }
         state.suspect.accept(segment.baseOffset()); // First, so that it runs before any deletion of kept files.
-        state.kept.keep(segment);
+        state.kept.moveAside(segment);
         files.open(segment.path(), FileStore.Mode.CREATE).close();
         files.forceDirectory(state.directory);
         return files.open(segment.path(), FileStore.Mode.WRITE);

@@ -31,18 +31,27 @@ public record SetAsideLog(FileStore files, Path directory, String suffix) {
 
     /** Works like {@link io.varve.storage.LogRepair#donate}. */
     public Optional<Donation> donate(long offset, long endOffset, int leaderEpoch, int maxBytes) throws IOException {
-        Optional<Long> base = SegmentNames.offsets(files, directory, suffix).stream()
-                .filter(each -> each <= offset)
-                .max(Long::compare);
-        if (base.isEmpty()) {
-            return Optional.empty();
+        List<String> names = files.exists(directory) ? files.list(directory) : List.of();
+        for (int i = names.size() - 1; i >= 0; i--) {
+            long base = SegmentNames.keptOffset(names.get(i), suffix).orElse(Long.MAX_VALUE);
+            if (base <= offset) {
+                Optional<Donation> found = donate(names.get(i), base, offset, endOffset, leaderEpoch, maxBytes);
+                if (found.isPresent() || suffix.equals(SegmentNames.LOG)) { // Only kept files overlap.
+                    return found;
+                }
+            }
         }
+        return Optional.empty();
+    }
+
+    private Optional<Donation> donate(
+            String name, long base, long offset, long endOffset, int leaderEpoch, int maxBytes) throws IOException {
         // H11: before the batches, because a directory that is deleted in between would pass for uncompacted.
         long compactedEnd = CompactionFile.read(files, directory).changedEndOffset();
-        Segment segment = new Segment(files, directory, base.get());
+        Segment segment = new Segment(files, directory, base);
         EpochChain chain = EpochChain.EMPTY.with(new EpochEntry(leaderEpoch, 0));
         ByteArrayOutputStream found = new ByteArrayOutputStream();
-        try (StoreFile file = TolerantFile.open(files, directory.resolve(SegmentNames.of(base.get(), suffix)))) {
+        try (StoreFile file = TolerantFile.open(files, directory.resolve(name))) {
             HeaderWalk walk = find(segment, file, offset);
             int maxBatchBytes = LogSettings.DEFAULT.maxBatchBytes();
             try (BatchScan scan =
