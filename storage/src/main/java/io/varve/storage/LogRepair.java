@@ -37,7 +37,7 @@ public interface LogRepair {
     /** Closes the holes that have become readable, as after an outage of the disk or a restored file. */
     CompletableFuture<Void> recheck();
 
-    /** Returns whether the log has no holes, but still has {@code .salvaged} or {@code .unreadable} files. It does not block. */
+    /** Returns whether the log has no holes, but still has {@code .salvaged}, {@code .tail} or {@code .unreadable} files. It does not block. */
     boolean hasKeptFiles();
 
     /** Deletes those files, unless a hole is found first. The caller must have verified another copy (H10). */

@@ -11,8 +11,11 @@ import io.varve.storage.directory.LogCopy;
 import io.varve.storage.directory.MergedLog;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A log that continues from its recovery point, and still has files with the batches above it (H9). */
 class ResumedLogTest extends LogFixture {
@@ -89,6 +92,36 @@ class ResumedLogTest extends LogFixture {
         directory.close();
 
         assertThat(dump()).containsExactly(1002L, 7L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldDonateTheBatchesAboveItsRecoveryPointUntilItIsVerified(boolean isHeaderLost) throws Exception {
+        create(LogSettings.DEFAULT);
+        appendPairs(1, 2);
+        log.checkpointHighWatermark(4);
+        directory.checkpoint();
+        appendPairs(1, 4);
+        Donation first = log.repair().donate(0, 4, 1, 1000).orElseThrow();
+        Donation above = log.repair().donate(6, 12, 1, 1000).orElseThrow();
+        files.crash();
+        byte[] bytes = files.contents(SEGMENT);
+        Arrays.fill(bytes, isHeaderLost ? 0 : 16, isHeaderLost ? 70 : 17, (byte) 0);
+        files.put(SEGMENT, bytes);
+        resume();
+        if (!isHeaderLost) { // Otherwise only the patch shows where they begin.
+            assertThat(directory.donateReplaced(LOG, 6, 12, 1, 1000)).contains(above);
+        }
+
+        assertThat(log.repair().patch(0, first).join()).isEqualTo(Outcome.APPLIED);
+        files.losePower();
+        open();
+
+        assertThat(directory.donateReplaced(LOG, 6, 12, 1, 1000)).contains(above);
+        assertThat(filesNamed(".tail")).hasSize(1);
+        assertThat(dump()).hasSize(6);
+        directory.deleteReplaced(LOG);
+        assertThat(directory.donateReplaced(LOG, 6, 12, 1, 1000)).isEmpty();
     }
 
     /** Returns the first timestamp of each batch. */

@@ -119,7 +119,7 @@ public final class LogCopy {
     private void scan(List<JournaledBatch> journaled) throws IOException {
         // BASE-END.swap, of an interrupted compaction, sorts before the segments that it replaces.
         List<Path> segments = named("\\.log|-\\d{20}\\.swap");
-        List<Path> spares = new ArrayList<>(named("(\\.\\d+)?\\.(salvaged|unreadable)"));
+        List<Path> spares = new ArrayList<>(named("(\\.\\d+)?\\.(salvaged|unreadable|tail)"));
         firstOffset = Stream.concat(segments.stream(), spares.stream())
                 .mapToLong(LogCopy::baseOffset)
                 .min()

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.segment;
 
+import io.varve.record.BatchHeader;
 import io.varve.storage.file.FileStore;
+import io.varve.storage.file.StoreFile;
+import io.varve.storage.file.TolerantFile;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -13,7 +17,9 @@ import java.util.List;
  * <p>Any thread may call {@link #areDeletable}. The other methods are <i>confined to recovery and the log's I/O task</i>.
  */
 final class KeptFiles {
-    static final List<String> SUFFIXES = List.of(SegmentNames.UNREADABLE, SegmentNames.SALVAGED);
+    static final List<String> SUFFIXES = List.of(SegmentNames.UNREADABLE, SegmentNames.SALVAGED, SegmentNames.TAIL);
+
+    private static final int COPY_BYTES = 64 << 10;
 
     private final LogState state;
     private volatile boolean exist; // volatile: read by any thread, which thus need not list the directory
@@ -46,6 +52,65 @@ final class KeptFiles {
             exist = true;
             files.rename(segment.path(), unusedPath(segment.baseOffset(), SegmentNames.UNREADABLE));
         }
+    }
+
+    /** H9: copies the batches from {@code endOffset} on out of a segment that is about to be sealed there. */
+    void copyTail(Segment segment, long endOffset) throws IOException {
+        var first = new SegmentSalvage.Listener() {
+            long offset = -1;
+            long position;
+
+            @Override
+            public void intact(long at, ByteBuffer batch, boolean isCorrected) {
+                if (offset < 0 && !isCorrected && BatchHeader.baseOffset(batch, 0) >= endOffset) {
+                    offset = BatchHeader.baseOffset(batch, 0);
+                    position = at;
+                }
+            }
+
+            @Override
+            public void damaged(long damagedOffset, int crc) {}
+        };
+        SegmentSalvage.read(state.home.files(), segment.path(), first);
+        if (first.offset >= 0) {
+            copy(segment, first.position, first.offset);
+        }
+    }
+
+    /** Copies what follows a sealed segment's last batch before a patch cuts it off. Damage may have hidden it from {@link #copyTail}. */
+    void copyTailIfMissing(Segment segment, long position) throws IOException {
+        if (!state.home.files().exists(path(segment.endOffset(), SegmentNames.TAIL))) {
+            copy(segment, position, segment.endOffset());
+        }
+    }
+
+    /** Durably copies the rest of the file, if a batch with this offset begins at this position. Unreadable blocks become zeros. */
+    private void copy(Segment segment, long position, long offset) throws IOException {
+        FileStore files = state.home.files();
+        Path temporary = path(offset, SegmentNames.TAIL + SegmentNames.TEMPORARY);
+        try (StoreFile source = TolerantFile.open(files, segment.path())) {
+            long size = source.size();
+            if (position >= size || !new HeaderWalk(source, position, size, offset).next()) {
+                return;
+            }
+            try (StoreFile target = files.open(temporary, FileStore.Mode.REPLACE)) {
+                ByteBuffer block = ByteBuffer.allocate(COPY_BYTES);
+                for (long at = position; at < size; ) {
+                    int read = source.read(block.clear(), at);
+                    target.writeFully(block.flip(), at - position);
+                    at += read > 0 ? read : TolerantFile.BLOCK_BYTES - at % TolerantFile.BLOCK_BYTES;
+                }
+                FlushFailedException.force(target);
+            } catch (FlushFailedException e) {
+                throw e;
+            } catch (IOException e) {
+                files.delete(temporary);
+                throw e;
+            }
+        }
+        exist = true;
+        files.rename(temporary, unusedPath(offset, SegmentNames.TAIL));
+        FlushFailedException.forceDirectory(files, state.directory);
     }
 
     private Path unusedPath(long baseOffset, String suffix) throws IOException {

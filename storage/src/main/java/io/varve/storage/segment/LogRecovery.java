@@ -228,6 +228,9 @@ final class LogRecovery {
             long end = checkpoint == null ? logStart : Math.max(checkpoint.recoveryPoint(), checkpoint.highWatermark());
             LOG.warn("log {}: {}; it continues with the offsets below its recovery point", id, e.getMessage());
             if (bases.isEmpty() || end > bases.get(bases.size() - 1)) {
+                if (!bases.isEmpty()) {
+                    copyTail(new Segment(files, directory, bases.get(bases.size() - 1)), end);
+                }
                 bases.add(end);
             } else {
                 state.kept.moveAside(new Segment(files, directory, bases.get(bases.size() - 1)));
@@ -238,6 +241,16 @@ final class LogRecovery {
             FlushFailedException.forceDirectory(files, directory);
             segments.clear();
             return open(bases, logStart, segments);
+        }
+    }
+
+    private void copyTail(Segment segment, long endOffset) throws IOException {
+        try {
+            state.kept.copyTail(segment, endOffset);
+        } catch (FlushFailedException e) {
+            throw e; // P36
+        } catch (IOException e) { // The batches stay in the segment, and a patch tries again.
+            LOG.warn("log {}: could not copy the batches above its recovery point: {}", id, e.toString());
         }
     }
 

@@ -109,6 +109,12 @@ final class PatchWriter {
     }
 
     void commit(LogWriter writer, ColdReads reads) throws IOException {
+        try {
+            boolean isLast = patch.endOffset() == old.endOffset() && !patch.beginsSegment();
+            state.kept.copyTailIfMissing(old, isLast ? newSizeBytes() : old.sizeBytes());
+        } catch (FlushFailedException e) {
+            throw writer.offline("copying the end of " + old, e); // P36
+        }
         List<Long> suspects = skippedOffsets();
         Segment patched = copies ? swap(writer) : overwrite(writer);
         reads.verifier().rescan(rest(patched, patch.baseOffset(), position));

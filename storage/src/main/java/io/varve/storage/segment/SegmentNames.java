@@ -29,6 +29,9 @@ final class SegmentNames {
     /** A segment file that could not be read completely, and that another file has replaced. */
     static final String UNREADABLE = ".unreadable";
 
+    /** The batches that a segment had beyond the recovery point at which it was sealed (H9). */
+    static final String TAIL = ".tail";
+
     private static final int DIGITS = 20;
     private static final String ZEROS = "0".repeat(DIGITS);
 
