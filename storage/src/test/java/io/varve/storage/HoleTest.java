@@ -357,6 +357,21 @@ class HoleTest extends LogFixture {
     }
 
     @Test
+    void shouldKeepTheBatchesOfALaterResetInABoundedNumberOfCopies() throws Exception { // H10
+        write();
+        for (int resets = 0; resets < 5; resets++) {
+            log.resetTo(0, null, true).join();
+            appendPairs(1, 7);
+            appendPairs(2, 12);
+        }
+
+        assertThat(directory.donateReplaced(Directories.LOG, 36, 38, 2, 1000)).isPresent();
+        assertThat(files.list(FOLDER.getParent()))
+                .filteredOn(name -> name.endsWith(".damaged"))
+                .hasSize(3);
+    }
+
+    @Test
     void shouldKeepItsOldCopyWhereverPowerFailsDuringAReset() throws Exception { // H10
         for (int operations = 1, died = 1; died == 1; operations++) {
             write();

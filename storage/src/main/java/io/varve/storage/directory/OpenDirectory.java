@@ -40,6 +40,9 @@ import org.slf4j.LoggerFactory;
 public final class OpenDirectory implements DataDirectory, LogHome {
     private static final Logger LOG = LoggerFactory.getLogger(OpenDirectory.class);
 
+    /** H10: a follower that is reset repeatedly, and never gets in sync, must not fill the disk. */
+    private static final int REPLACED_COPIES_MAX = 3;
+
     private final FileStore files;
     private final Path path;
     private final DirectorySettings settings;
@@ -374,7 +377,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
 
     @Override
     public void removeFiles(LogId id, boolean setsAside) throws IOException {
-        if (setsAside && !folders.replaced().containsKey(id)) {
+        if (setsAside && folders.replaced().getOrDefault(id, List.of()).size() < REPLACED_COPIES_MAX) {
             folders.setAsideDamaged(id);
         } else {
             folders.delete(id);

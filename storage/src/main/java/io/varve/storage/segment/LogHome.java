@@ -36,7 +36,7 @@ public interface LogHome {
     /**
      * Removes all files of a log, atomically and durably.
      *
-     * @param setsAside whether they are kept as a donor (H10), unless an earlier copy is kept already
+     * @param setsAside whether they are kept as a donor (H10), unless the log has the maximum number of such copies
      */
     void removeFiles(LogId id, boolean setsAside) throws IOException;
 
