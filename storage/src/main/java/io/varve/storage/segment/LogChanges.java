@@ -260,6 +260,27 @@ final class LogChanges {
      * bytes that this frees.
      */
     long shrinkFirstSegment(long copyBytesMax) throws IOException {
+        return shrinkFirstSegment(copyBytesMax, false);
+    }
+
+    /** Removes the deleted records of the first segment if they are damaged. They are not a hole, but compaction reads whole segments. */
+    void dropDamagedPrefix() throws IOException {
+        state.health.requireUsable();
+        long start = state.offsets.start();
+        List<Segment> sealed = state.segments().sealed();
+        if (sealed.isEmpty() || sealed.get(0).baseOffset() >= start) {
+            return;
+        }
+        try (HoleSearch search = new HoleSearch(state, sealed.get(0))) {
+            search.seek(sealed.get(0).baseOffset(), 0);
+            if (search.verifyPast(start - 1) == null) {
+                return;
+            }
+        }
+        shrinkFirstSegment(files.freeBytes(state.directory) / 2, true); // H16
+    }
+
+    private long shrinkFirstSegment(long copyBytesMax, boolean isDamaged) throws IOException {
         state.health.requireUsable();
         long start = state.offsets.start();
         Segment first =
@@ -273,7 +294,8 @@ final class LogChanges {
         HeaderWalk from =
                 reads.withSegmentTransient(first, (s, file) -> reads.finder().find(s, file, start));
         SegmentRemainder remainder = new SegmentRemainder(state, first, from);
-        if (remainder.sizeBytes() > Math.min(copyBytesMax, from.position())) {
+        boolean isWorthwhile = isDamaged ? from.position() > 0 : remainder.sizeBytes() <= from.position();
+        if (!isWorthwhile || remainder.sizeBytes() > copyBytesMax) {
             return 0;
         }
         if (first == state.segments().last()) {

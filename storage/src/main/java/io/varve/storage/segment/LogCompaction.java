@@ -5,6 +5,7 @@ import io.varve.storage.CompactionPass;
 import io.varve.storage.CompactionReport;
 import io.varve.storage.CompactionRequest;
 import io.varve.storage.CompactionSpace;
+import io.varve.storage.IoPool.Step;
 import io.varve.storage.LogException;
 import io.varve.storage.LogException.Kind;
 import io.varve.storage.TransactionOutcomes;
@@ -46,6 +47,7 @@ final class LogCompaction implements CompactionPass {
     private final LogState state;
     private final LogWriter writer;
     private final ColdReads reads;
+    private final LogChanges changes;
     private final CompactionPlan plan;
     private final CompactionSpace space;
     private final CompactionMark mark;
@@ -60,10 +62,17 @@ final class LogCompaction implements CompactionPass {
     private long headerBytesRead;
     private boolean closed;
 
-    LogCompaction(LogState state, LogWriter writer, ColdReads reads, CompactionPlan plan, CompactionRequest request) {
+    LogCompaction(
+            LogState state,
+            LogWriter writer,
+            ColdReads reads,
+            LogChanges changes,
+            CompactionPlan plan,
+            CompactionRequest request) {
         this.state = state;
         this.writer = writer;
         this.reads = reads;
+        this.changes = changes;
         this.plan = plan;
         space = request.space();
         horizonMax = request.horizonMax();
@@ -111,6 +120,8 @@ final class LogCompaction implements CompactionPass {
         LogException cause = LogException.of(doing, io);
         if (e instanceof FlushFailedException) {
             state.home.goOffline(cause); // P36
+        } else if (cause.kind() == Kind.DAMAGED && state.holes.gaps().isEmpty()) {
+            var unused = writer.submitAction(Step.CHANGE, changes::dropDamagedPrefix);
         }
         return cause;
     }

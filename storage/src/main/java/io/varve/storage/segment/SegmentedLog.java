@@ -410,7 +410,7 @@ public final class SegmentedLog implements PartitionLog {
         if (plan.isEmpty() || !state.compacting.compareAndSet(false, true)) {
             return Optional.empty();
         }
-        return Optional.of(new LogCompaction(state, writer, reads, plan.get(), request));
+        return Optional.of(new LogCompaction(state, writer, reads, changes, plan.get(), request));
     }
 
     @Override
