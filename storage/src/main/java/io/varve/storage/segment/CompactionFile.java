@@ -103,6 +103,23 @@ final class CompactionFile {
         }
     }
 
+    /** H11: writes a deleted file again, because the next start would take the log for uncompacted. Only the log's I/O task calls it. */
+    synchronized void restoreIfMissing() {
+        try {
+            if (state.health.isUsable() && isMissing()) {
+                LOG.warn("log {}: {} is missing; writing it again", state.id, path());
+                store(mark);
+            }
+        } catch (IOException e) {
+            LOG.warn("log {}: could not restore {}: {}", state.id, path(), e.toString());
+        }
+    }
+
+    /** Returns whether the log has a mark, but its file has been deleted. */
+    boolean isMissing() throws IOException {
+        return !mark.equals(CompactionMark.NONE) && !state.home.files().exists(path());
+    }
+
     /** Clears the mark after a reset has deleted the log's files. */
     synchronized void clear() {
         mark = CompactionMark.NONE;

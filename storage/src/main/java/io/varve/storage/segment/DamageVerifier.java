@@ -133,6 +133,11 @@ final class DamageVerifier {
         var unused = writer.submitAction(Step.CHANGE, () -> examineStartSnapshot(producers));
     }
 
+    /** Schedules {@link CompactionFile#restoreIfMissing}. Any thread may call it. */
+    void suspectCompactionFile() {
+        var unused = writer.submitAction(Step.CHANGE, state.compaction::restoreIfMissing);
+    }
+
     private void report(Damage confirmed) {
         state.health.found(confirmed);
         writer.notifyListener(listener -> listener.onDamageFound(confirmed));

@@ -160,6 +160,9 @@ final class LogScrub {
     /** Deletes the damaged producer snapshots and files of aborted ranges, which a replay can rebuild. */
     private Scrubbed finish(long endOffset, long bytes) throws LogException {
         try {
+            if (state.compaction.isMissing()) {
+                reads.verifier().suspectCompactionFile();
+            }
             producers.deleteDamaged();
             new LogAbortedFiles(state, producers).deleteDamaged();
             return new Scrubbed(endOffset, bytes, 0, damageAtStart().isPresent() ? 1 : 0, true);

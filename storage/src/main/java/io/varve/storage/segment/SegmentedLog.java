@@ -453,6 +453,7 @@ public final class SegmentedLog implements PartitionLog {
             try {
                 if (state.health.isUsable()) {
                     writer.flushOrFail();
+                    state.compaction.restoreIfMissing();
                 }
             } finally {
                 closeFiles();
