@@ -109,12 +109,7 @@ final class PatchWriter {
     }
 
     void commit(LogWriter writer, ColdReads reads) throws IOException {
-        try {
-            boolean isLast = patch.endOffset() == old.endOffset() && !patch.beginsSegment();
-            state.kept.copyTailIfMissing(old, isLast ? newSizeBytes() : old.sizeBytes());
-        } catch (FlushFailedException e) {
-            throw writer.offline("copying the end of " + old, e); // P36
-        }
+        keepTail(writer);
         List<Long> suspects = skippedOffsets();
         Segment patched = copies ? swap(writer) : overwrite(writer);
         reads.verifier().rescan(rest(patched, patch.baseOffset(), position));
@@ -132,6 +127,19 @@ final class PatchWriter {
                 }
                 return true;
             });
+        }
+    }
+
+    /** H9: a segment that was sealed at the recovery point can have batches beyond its end, which the patch would cut off. */
+    private void keepTail(LogWriter writer) throws IOException {
+        // Empty batches have other sizes than those they replace, so their end may lie inside a payload (H1).
+        boolean showsEnd = patch.endOffset() == old.endOffset()
+                && !patch.beginsSegment()
+                && patch.batches().stream().noneMatch(Patch::isEmpty);
+        try {
+            state.kept.copyTailIfMissing(old, showsEnd ? newSizeBytes() : old.sizeBytes());
+        } catch (FlushFailedException e) {
+            throw writer.offline("copying the end of " + old, e); // P36
         }
     }
 
