@@ -105,6 +105,9 @@ public final class ClusterRun implements SeedRun {
                 e.printStackTrace(new PrintWriter(text));
                 fail("EXCEPTION", text.toString());
             }
+            if (failure != null && repairs.exempts(failure.invariant())) {
+                failure = null;
+            }
             SeedResult result = new SeedResult(failure, stats(), trace.hash());
             end();
             return result;

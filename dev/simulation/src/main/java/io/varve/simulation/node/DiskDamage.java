@@ -8,7 +8,9 @@ import io.varve.metadata.image.TopicImage;
 import io.varve.node.partition.TopicSettings;
 import io.varve.record.BatchHeader;
 import io.varve.simulation.engine.SimRandom;
+import io.varve.storage.Hole;
 import io.varve.storage.LogId;
+import io.varve.storage.PartitionLog;
 import io.varve.storage.file.TolerantFile;
 import io.varve.storage.testkit.SimFs;
 import java.io.IOException;
@@ -24,6 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Damages sealed and active segments on any number of nodes, as long as each batch keeps one acceptable copy. It judges that from the bytes on the disks, and
@@ -75,6 +78,9 @@ final class DiskDamage {
     private final Map<LogId, Set<Integer>> struck = new TreeMap<>();
     private final Map<String, Long> counts = new TreeMap<>();
 
+    /** The first offset of a log that may have been written into a file that was already damaged. */
+    private final Map<LogId, Long> laterFrom = new TreeMap<>();
+
     DiskDamage(World world) {
         this.world = world;
     }
@@ -117,12 +123,14 @@ final class DiskDamage {
             lost.addAll(intact(file, readable(disk, file)));
             lost.removeAll(intact(file, blow.leaves(readable(disk, file))));
         }
-        boolean isCompacted = world.plan().shape().tiering()
-                && !topic.internal()
-                && TopicSettings.of(topic, node).log().compaction().enabled();
+        boolean isCompacted = isCompacted(topic);
         boolean hitsLaterBatches = isActive && kind != Kind.PAYLOAD_FLIP;
-        if (!keepsACopy(node, id, p, lost, isCompacted || kind == Kind.DERIVED_FILE || hitsLaterBatches)) {
+        if (!keepsACopy(node, id, p, lost, isCompacted || kind == Kind.DERIVED_FILE)
+                || (hitsLaterBatches && !keepsACopy(node, id, p, lost, true))) {
             return false;
+        }
+        if (hitsLaterBatches) {
+            laterFrom.merge(id, flushedEndOffset(node, id), Math::min);
         }
         world.scheduler().after(0, "damage " + blow + " on node " + node, () -> {});
         count("damaged bytes", kind == Kind.PAYLOAD_FLIP ? bytes(lost) : disk.contents(file).length);
@@ -138,6 +146,50 @@ final class DiskDamage {
         count("below the feature level", image.featureLevel() < FeatureRange.REPAIR ? 1 : 0);
         count(kind.name(), 1);
         return true;
+    }
+
+    private boolean isCompacted(TopicImage topic) {
+        return world.plan().shape().tiering()
+                && !topic.internal()
+                && TopicSettings.of(topic, 1).log().compaction().enabled();
+    }
+
+    /** Returns whether later events have taken a hole beyond the limits of a repair, so that its partition must wait for an operator (H13). */
+    boolean needsOperator() {
+        for (LogId id : struck.keySet()) {
+            TopicImage topic = world.log().committed().topic(id.topicId()).orElse(null);
+            PartitionImage p = topic == null ? null : topic.partitions().get(id.partition());
+            PartitionLog led = p == null || !p.hasLeader() ? null : log(p.leader(), id);
+            if (topic == null || p == null || led == null) {
+                continue;
+            }
+            boolean lacksSuccessor =
+                    isCompacted(topic) && p.isr().size() == 1 && p.elr().isEmpty(); // H11
+            for (Hole hole : led.holes()) {
+                long offset = hole.baseOffset();
+                boolean wasNeverCopied = offset >= laterFrom.getOrDefault(id, Long.MAX_VALUE);
+                boolean isDeletedElsewhere = p.replicas().stream()
+                        .map(node -> log(node, id))
+                        .anyMatch(other -> other != null && other.logStartOffset() > offset);
+                if (lacksSuccessor
+                        || ((wasNeverCopied || isDeletedElsewhere) && !hasCopy(id, p, offset, led.epochAt(offset)))) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    private boolean hasCopy(LogId id, PartitionImage p, long offset, int leaderEpoch) {
+        return p.replicas().stream()
+                .filter(node -> {
+                    PartitionLog log = log(node, id);
+                    return log == null || log.logStartOffset() <= offset;
+                })
+                .flatMap(node -> flushed(node, id).stream())
+                .anyMatch(batch -> BatchHeader.baseOffset(batch, 0) <= offset
+                        && offset < BatchHeader.nextOffset(batch, 0)
+                        && BatchHeader.partitionLeaderEpoch(batch, 0) == leaderEpoch);
     }
 
     private static List<Path> sealedFiles(SimFs disk, LogId id, Path active, Kind kind) {
@@ -159,9 +211,14 @@ final class DiskDamage {
     }
 
     private long flushedEndOffset(int node, LogId id) {
+        PartitionLog log = log(node, id);
+        return log == null ? 0 : log.flushedEndOffset();
+    }
+
+    private @Nullable PartitionLog log(int node, LogId id) {
         RunningNode running = world.running(node);
         HostedReplica replica = running == null ? null : running.replicas().find(id);
-        return replica == null ? 0 : replica.log().flushedEndOffset();
+        return replica == null ? null : replica.log();
     }
 
     private static Blow aim(Kind kind, Path file, byte[] contents, SimRandom random) {

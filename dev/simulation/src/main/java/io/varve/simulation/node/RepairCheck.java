@@ -28,6 +28,7 @@ final class RepairCheck {
 
     private final World world;
     private long compared;
+    private boolean isExempt;
 
     RepairCheck(World world) {
         this.world = world;
@@ -53,6 +54,12 @@ final class RepairCheck {
                 ? Optional.empty()
                 : Optional.of(
                         new Violation("H5", null, patched + " bytes were patched for " + damaged + " damaged ones"));
+    }
+
+    /** Returns whether the rule is one of liveness, and a partition waits for an operator because of a limit of the repair. */
+    boolean exempts(String rule) {
+        isExempt = rule.matches("L\\d+|I56|H5") && world.damage().needsOperator();
+        return isExempt;
     }
 
     private Optional<Violation> check(LogId id, PartitionImage p) {
@@ -145,6 +152,9 @@ final class RepairCheck {
             world.host(node).repairCounts().forEach((what, count) -> counts.merge(what, count, Long::sum));
         }
         counts.put("final values compared", compared);
+        counts.put(
+                isExempt ? "recoveries exempted" : "recoveries checked",
+                world.plan().shape().damage() ? 1L : 0L);
         counts.values().removeIf(count -> count == 0);
         return counts;
     }

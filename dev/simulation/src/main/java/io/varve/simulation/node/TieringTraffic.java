@@ -111,9 +111,6 @@ final class TieringTraffic {
                         "1000",
                         "delete.retention.ms",
                         Long.toString(random.logUniform(1, 2_000))));
-        if (world.plan().shape().damage()) { // H11 needs a whole replica, which a crash must not take out of the ELR.
-            configsOf(table).put("durability", Durability.FLUSHED.word());
-        }
     }
 
     private SortedMap<String, String> configsOf(String topic) {

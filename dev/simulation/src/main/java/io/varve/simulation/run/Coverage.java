@@ -16,7 +16,7 @@ final class Coverage {
 
     /** The model of a mirror's source truncates its logs in one seed in six, and a wall clock jumps in one seed in three. */
     private static final Map<String, Integer> OTHER_BOUNDS_PERCENT =
-            Map.of("mirroring: copied batches", 8, "tiering: purges", 50);
+            Map.of("mirroring: copied batches", 8, "tiering: purges", 50, "damage: recoveries", 1);
 
     private Coverage() {}
 
