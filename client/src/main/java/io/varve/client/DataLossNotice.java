@@ -15,7 +15,6 @@ import java.time.Instant;
  * @param logEndOffset the offset at which the new leader continued the log or, without an election, the latest
  *     abandoned range ends
  * @param knownLostRecords a lower bound on the number of committed records that the elections lost
- * @param abandonedOffsets the number of offsets that an operator has given up with {@code varve partition accept-loss}
  */
 public record DataLossNotice(
         TopicPartition partition,
@@ -25,19 +24,4 @@ public record DataLossNotice(
         int elections,
         long firstOffsetAtRisk,
         long logEndOffset,
-        long knownLostRecords,
-        long abandonedOffsets) {
-
-    /** Creates a notice without abandoned offsets. */
-    public DataLossNotice(
-            TopicPartition partition,
-            Instant time,
-            int leader,
-            int leaderEpoch,
-            int elections,
-            long firstOffsetAtRisk,
-            long logEndOffset,
-            long knownLostRecords) {
-        this(partition, time, leader, leaderEpoch, elections, firstOffsetAtRisk, logEndOffset, knownLostRecords, 0);
-    }
-}
+        long knownLostRecords) {}

@@ -83,8 +83,7 @@ final class RecoveryAnswers {
                         notice.getElections(),
                         notice.getFirstOffsetAtRisk(),
                         notice.getLogEndOffset(),
-                        notice.getKnownLostRecords(),
-                        notice.getAbandonedOffsets()))
+                        notice.getKnownLostRecords()))
                 .toList();
     }
 }

@@ -10,7 +10,6 @@ import io.varve.client.PartitionQuery;
 import io.varve.client.QuorumDescription;
 import io.varve.client.ReplicationDescription;
 import io.varve.proto.v1.ConfigSource;
-import io.varve.proto.v1.DataLossNotice;
 import io.varve.proto.v1.NodeDiskStatus;
 import io.varve.proto.v1.NodeStatus;
 import io.varve.proto.v1.PartitionFilter;
@@ -46,14 +45,6 @@ class AnswersTest {
                 .map(Enum::name)
                 .toList();
         assertThat(unknown).containsExactly(prefix + "UNSPECIFIED", "UNRECOGNIZED");
-    }
-
-    @Test
-    void shouldReportTheAbandonedOffsetsOfADataLossNotice() {
-        var notice = DataLossNotice.newBuilder().setTopic("orders").setAbandonedOffsets(15);
-
-        assertThat(RecoveryAnswers.notices(List.of(notice.build())).get(0).abandonedOffsets())
-                .isEqualTo(15);
     }
 
     @Test
