@@ -61,7 +61,10 @@ class ProducerEvictionTest implements LoopClock {
     void shouldReplayMoreProducersThanFitAndKeepTheNewest() throws InterruptedException {
         int producers = 20_000;
         ReplicaHouse crashing = house();
-        copy(follower(crashing), 0, producers);
+        Partition killed = follower(crashing);
+        for (int from = 0; from < producers; from += 50) { // The last small groups are only in the journal.
+            copy(killed, from, from + 50);
+        }
         crashing.kill();
 
         try (ReplicaHouse house = house()) {

@@ -2,6 +2,7 @@
 package io.varve.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.netty.buffer.PooledByteBufAllocator;
 import io.varve.loop.LoopClock;
@@ -220,11 +221,14 @@ final class ReplicaHouse implements AutoCloseable {
         public void metadataWanted(LogId partition, int leaderEpoch) {}
     }
 
-    /** Ends as kill -9 does. */
+    /** Ends as kill -9 does. The chunks that the process held are released, because the next test counts them. */
     void kill() {
         files.crash();
         loops.close();
         io.shutdown();
         cold.shutdown();
+        await().until(() -> io.isTerminated() && cold.isTerminated());
+        directory.abandon();
+        assertThat(Chunk.openCount()).as("open chunks").isZero();
     }
 }

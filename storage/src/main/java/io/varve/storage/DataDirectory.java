@@ -158,7 +158,7 @@ public interface DataDirectory extends AutoCloseable {
 
     /**
      * Releases the staged chunks without touching any file, to simulate the death of the process. Operations in flight
-     * never complete. Use it only with a stepwise pool, whose pending steps must be dropped too.
+     * never complete. The I/O pool must have stopped, or be stepwise and drop its pending steps too.
      */
     void abandon();
 
