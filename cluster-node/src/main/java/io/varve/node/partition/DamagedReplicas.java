@@ -82,6 +82,10 @@ public final class DamagedReplicas {
         onChange.run();
     }
 
+    synchronized void markedButSound(ReplicaId replica) {
+        reports.markedButSound(replica);
+    }
+
     synchronized void foundAtOpen(ReplicaId replica) {
         reports.foundAtOpen(replica);
     }

@@ -95,6 +95,10 @@ final class RoleTransitions {
                     .forEach(id -> image.topic(id).ifPresent(this::configure));
         }
         CompletableFuture<Void> ready = perform(image, wanted.changes());
+        image.broker(nodeId).stream()
+                .flatMap(self -> self.damaged().stream())
+                .filter(this::isOpenAndUndamaged)
+                .forEach(damaged::markedButSound);
         DamagedReplicas.Due due = damaged.check(image, nowNanos);
         due.afresh().forEach(replica -> startAfresh(image, replica));
         due.resumed().forEach(replica -> resume(image, replica));
@@ -102,6 +106,12 @@ final class RoleTransitions {
             onMembers(image);
         }
         return ready;
+    }
+
+    private boolean isOpenAndUndamaged(ReplicaId id) {
+        return table.find(id.topicId(), id.partition())
+                .filter(hosted -> hosted.log().damage().isEmpty())
+                .isPresent();
     }
 
     /** Completes when every partition loop has processed the events posted so far. */
@@ -226,9 +236,6 @@ final class RoleTransitions {
             PartitionLog log = directory.create(logId(id), settings.log());
             if (log.damage().isPresent()) {
                 damaged.foundAtOpen(id);
-            } else if (log.writtenEndOffset() == 0
-                    && image.broker(nodeId).filter(self -> self.isDamaged(id)).isPresent()) {
-                damaged.started(id); // The report concerned an earlier replica, which was removed (P43).
             }
             Partition partition = Partition.open(name, settings.replica(), log, runtime);
             table.put(new HostedPartition(topic.get().name(), partition, log));

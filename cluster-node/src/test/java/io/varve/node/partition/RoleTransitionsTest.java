@@ -232,6 +232,16 @@ class RoleTransitionsTest {
         assertThat(reports).containsExactly(new CommandBody.ReportFreshStart(new BrokerRef(1, 1), replica));
     }
 
+    @Test
+    void shouldReportAFreshStartIfTheReportAboutARemovedReplicaArrivesAfterTheNewOneIsOpen() { // P43
+        List<ReplicaId> replica = List.of(new ReplicaId(TOPIC, 0));
+        createTopic();
+
+        apply(List.of(new BrokerRecord(self().damaged(replica))));
+
+        assertThat(reports).containsExactly(new CommandBody.ReportFreshStart(new BrokerRef(1, 1), replica));
+    }
+
     private PartitionLog log(int partition) {
         return directory.find(new LogId(TOPIC, partition)).orElseThrow();
     }

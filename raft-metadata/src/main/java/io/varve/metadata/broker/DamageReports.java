@@ -12,9 +12,7 @@ import io.varve.metadata.image.ReplicaId;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.BiPredicate;
 
 /**
@@ -52,8 +50,6 @@ public final class DamageReports {
 
     // Damage is remembered across registrations, because a repeated registration does not report it.
     private final Map<ReplicaId, Case> cases = new TreeMap<>();
-    // Recreated replicas. If a late damage report is applied for one of them, its fresh start is reported again.
-    private final Set<ReplicaId> renewed = new TreeSet<>();
     // For logs that were damaged when they were opened, whether they can be resumed.
     private final Map<ReplicaId, Boolean> resumable = new TreeMap<>();
     private boolean due;
@@ -64,7 +60,6 @@ public final class DamageReports {
         var known = cases.get(replica);
         if (known == null || known.stage == Stage.FRESH) {
             cases.put(replica, new Case(why));
-            renewed.remove(replica);
             due = true;
         }
     }
@@ -76,7 +71,7 @@ public final class DamageReports {
 
     /** Returns whether there is nothing to report, regardless of the image. */
     public boolean isEmpty() {
-        return cases.isEmpty() && renewed.isEmpty();
+        return cases.isEmpty();
     }
 
     /**
@@ -91,11 +86,7 @@ public final class DamageReports {
             return Optional.empty();
         }
         cases.entrySet().removeIf(e -> isOver(e.getKey(), e.getValue(), broker.get(), image));
-        renewed.removeIf(id -> !isHosted(id, broker.get(), image));
         resumable.keySet().removeIf(id -> !isHosted(id, broker.get(), image));
-        renewed.stream()
-                .filter(id -> broker.get().isDamaged(id) && !cases.containsKey(id))
-                .forEach(this::renew);
         var unreported = of(Stage.FOUND).stream()
                 .filter(id -> !broker.get().isDamaged(id))
                 .toList();
@@ -142,8 +133,17 @@ public final class DamageReports {
     /** Records that the replica has a durable log again, which is empty or a prefix of the old one. */
     public void started(ReplicaId replica) {
         resumable.remove(replica);
-        renewed.add(replica);
         renew(replica);
+    }
+
+    /**
+     * Records that a replica's log is open and undamaged although the image marks it. Unless the node has found damage, the mark came
+     * from a late report about an earlier log (P43), and a fresh start clears it.
+     */
+    public void markedButSound(ReplicaId replica) {
+        if (!cases.containsKey(replica)) {
+            renew(replica);
+        }
     }
 
     private void renew(ReplicaId replica) {

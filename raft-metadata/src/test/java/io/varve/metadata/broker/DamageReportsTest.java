@@ -76,6 +76,18 @@ class DamageReportsTest {
     }
 
     @Test
+    void shouldNotTakeBackDamageThatOnlyTheReplicaKnows() {
+        world.create("t", List.of(1, 2, 3), Map.of());
+        reports.found(T0, "bad");
+        world.apply(reports.report(self(), world.image(), 0).orElseThrow());
+
+        reports.markedButSound(T0);
+
+        assertThat(reports.report(self(), world.image(), 5_000 * MS)).isEmpty();
+        assertThat(reports.startAfresh(self(), world.image())).containsExactly(T0);
+    }
+
+    @Test
     void shouldTakeBackAReportThatComesAfterTheFreshStart() {
         world.create("t", List.of(1, 2, 3), Map.of());
         reports.found(T0, "bad");
@@ -88,8 +100,8 @@ class DamageReportsTest {
         assertThat(reports.report(self(), world.image(), 5_000 * MS)).isEmpty();
 
         world.apply(late); // a delayed duplicate
+        reports.markedButSound(T0);
 
-        assertThat(reports.isEmpty()).isFalse();
         assertThat(reports.report(self(), world.image(), 6_000 * MS)).contains(fresh);
         assertThat(reports.startAfresh(self(), world.image())).isEmpty();
         world.apply(fresh);
