@@ -41,6 +41,28 @@ class DamagedCompactionTest extends LogFixture {
     }
 
     @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldAssumeMissingTombstonesIfTheCompactionFileIsGoneAtAStart(boolean isFromEarlierRelease)
+            throws Exception { // H11
+        Keyed.compact(log, 1000, 6, 1 << 20);
+        Keyed.compact(log, 2000, 6, 1 << 20);
+        if (isFromEarlierRelease) {
+            files.remove(FOLDER.resolve("compacted"));
+            files.crash();
+            open();
+        }
+        files.losePower();
+        files.remove(FOLDER.resolve("compaction"));
+
+        assertThat(StorageCheck.of(files, FOLDER).findings())
+                .filteredOn(finding -> finding.file().endsWith("compaction"))
+                .extracting(StorageCheck.Finding::severity)
+                .containsExactly(StorageCheck.Severity.REBUILT);
+        open();
+        assertThat(log.tombstoneHorizon()).isEqualTo(6);
+    }
+
+    @ParameterizedTest
     @ValueSource(ints = {16, 65}) // the format version, and a record
     void shouldCompactDespiteDamageBelowTheLogStart(int position) throws Exception {
         log.advanceLogStart(2, 6).join();

@@ -11,12 +11,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file {@code compaction}, which stores a log's {@link CompactionMark}. A log without this file has never been compacted.
+ * The file {@code compaction}, which stores a log's {@link CompactionMark}. The empty file {@code compacted} is created after it,
+ * and reveals its loss (H11). A log with neither file has never been compacted.
  *
  * <p><i>Thread-safe.</i>
  */
 final class CompactionFile {
     static final String NAME = "compaction";
+    static final String MARKER = "compacted";
 
     private static final Logger LOG = LoggerFactory.getLogger(CompactionFile.class);
     private static final long MAGIC = 0x5652_5643_4f4d_5031L; // VRVCOMP1
@@ -37,26 +39,31 @@ final class CompactionFile {
         return SmallFile.readTolerantly(files, path, MAGIC).isPresent();
     }
 
-    /** Returns the mark of a log that is not open. If its file is damaged, any tombstone is assumed to be missing. */
+    /** Returns the mark of a log that is not open. If its file is damaged or lost, any tombstone is assumed to be missing. */
     static CompactionMark read(FileStore files, Path log) throws IOException {
         Path path = log.resolve(NAME);
         return SmallFile.readTolerantly(files, path, MAGIC)
                 .map(CompactionMark::of)
-                .orElse(CompactionMark.NONE.withHorizon(files.exists(path) ? Long.MAX_VALUE : 0));
+                .orElse(CompactionMark.NONE.withHorizon(wasWritten(files, log) ? Long.MAX_VALUE : 0));
+    }
+
+    private static boolean wasWritten(FileStore files, Path log) throws IOException {
+        return files.exists(log.resolve(NAME)) || files.exists(log.resolve(MARKER));
     }
 
     CompactionMark mark() {
         return mark;
     }
 
-    /** Loads the file after recovery. If it is damaged, the next pass covers the whole log, and any tombstone is assumed to be missing. */
+    /** Loads the file after recovery. If it is damaged or lost, the next pass covers the whole log, and any tombstone is assumed to be missing. */
     synchronized void load() throws IOException {
         FileStore files = state.home.files();
         Path path = path();
-        if (!files.exists(path)) {
+        if (!wasWritten(files, state.directory)) {
             mark = CompactionMark.NONE;
             return;
         }
+        createMarker(); // Releases before 0.6.0 wrote none.
         Optional<ByteBuffer> content = SmallFile.readTolerantly(files, path, MAGIC);
         if (content.isPresent()) {
             mark = CompactionMark.of(content.get());
@@ -66,7 +73,7 @@ final class CompactionFile {
         } else {
             mark = CompactionMark.NONE.withHorizon(state.offsets.writtenEnd());
             LOG.warn(
-                    "log {}: {} is damaged; a follower whose log ends below offset {} will be reset, and the"
+                    "log {}: {} is damaged or missing; a follower whose log ends below offset {} will be reset, and the"
                             + " next compaction pass covers the whole log",
                     state.id,
                     path,
@@ -103,7 +110,7 @@ final class CompactionFile {
         }
     }
 
-    /** H11: writes a deleted file again, because the next start would take the log for uncompacted. Only the log's I/O task calls it. */
+    /** H11: writes a deleted file again, because the next start would have to assume the worst. Only the log's I/O task calls it. */
     synchronized void restoreIfMissing() {
         try {
             if (state.health.isUsable() && isMissing()) {
@@ -128,5 +135,20 @@ final class CompactionFile {
     private void store(CompactionMark next) throws IOException {
         SmallFile.replace(state.home.files(), path(), MAGIC, next.bytes());
         mark = next;
+        createMarker();
+    }
+
+    /** A failure does not stop the log, because the marker is only a safeguard. The next pass or start tries again. */
+    private void createMarker() {
+        FileStore files = state.home.files();
+        Path marker = state.directory.resolve(MARKER);
+        try {
+            if (!files.exists(marker)) {
+                files.open(marker, FileStore.Mode.CREATE).close();
+                files.forceDirectory(state.directory);
+            }
+        } catch (IOException e) {
+            LOG.warn("log {}: could not create {}: {}", state.id, marker, e.toString());
+        }
     }
 }

@@ -113,6 +113,11 @@ public final class LogCheck {
                         "the progress of compaction cannot be read",
                         "the next compaction pass rewrites it");
             }
+        } else if (name.equals(CompactionFile.MARKER)) {
+            Path progress = log.resolve(CompactionFile.NAME);
+            if (!files.exists(progress)) {
+                rebuilt(progress, "the progress of compaction is missing", "the next compaction pass rewrites it");
+            }
         } else if (!segment
                 && !index
                 && !name.equals(DamageMark.NAME)
