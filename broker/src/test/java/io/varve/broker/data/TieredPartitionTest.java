@@ -73,6 +73,8 @@ class TieredPartitionTest {
         partition = node.partition(0);
         remote = setup.remote.of(partition);
         node.fill(0, batches, 100);
+        soon().until(() ->
+                partition.lastStableOffset() == batches); // The loop publishes it after the acknowledgements.
     }
 
     @AfterEach
