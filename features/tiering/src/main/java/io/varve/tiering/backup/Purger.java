@@ -209,9 +209,10 @@ final class Purger {
                     .flatMap(topic -> Optional.ofNullable(removals.get(topic)).map(removal -> removal.key(topic)))
                     .orElse("");
             String directory = prefix + "/";
-            return bucket.walk(
+            return awaitPendingCommands()
+                    .thenCompose(current -> bucket.walk(
                             Keys.checkpoints(directory),
-                            object -> object.key().equals(lastKey) ? Bucket.done() : delete(object))
+                            object -> object.key().equals(lastKey) ? Bucket.done() : delete(object)))
                     .thenCompose(deleted -> bucket.walk(Manifests.witnesses(directory), this::delete))
                     .thenCompose(deleted -> bucket.walk(
                             directory, object -> object.key().equals(lastKey) ? Bucket.done() : delete(object)))
@@ -223,6 +224,18 @@ final class Purger {
                             "purged prefix {} from the remote store: {} objects",
                             prefix,
                             progress.getDeletedObjects()));
+        }
+
+        /** O14: while commits are stalled, the image lacks a restore that has already been submitted. */
+        private CompletableFuture<Void> awaitPendingCommands() {
+            return bucket.onLoop(port.controller().probe()).thenAccept(isCurrent -> {
+                if (!isCurrent) {
+                    throw new BrokerException(
+                            ErrorReason.ERROR_REASON_NOT_CONTROLLER,
+                            "this node's metadata is behind the controller's",
+                            "retry the purge");
+                }
+            });
         }
 
         private CompletableFuture<Void> delete(ObjectStore.Listed object) {

@@ -80,8 +80,12 @@ final class BackupWorld implements BackupPort, Loop {
     private record Event(long dueMillis, long order, Runnable action) {}
 
     final TestImage image = new TestImage().nodes(1);
+
+    /** Commands are applied when this is complete. */
+    CompletableFuture<Void> commits = CompletableFuture.completedFuture(null);
+
     final Controller controller =
-            new Controller(command -> CompletableFuture.completedFuture(image.apply(command)), image, UUID::randomUUID);
+            new Controller(command -> commits.thenApply(ready -> image.apply(command)), image, UUID::randomUUID);
     final MemoryStore store = new MemoryStore(this::nowMillis);
 
     /** The high watermarks of the partitions of writable topics; the default is 0. */

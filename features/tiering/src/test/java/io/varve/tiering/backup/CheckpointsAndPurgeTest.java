@@ -16,6 +16,7 @@ import io.varve.proto.v1.RestoreTopicsRequest;
 import io.varve.tiering.format.Keys;
 import io.varve.tiering.store.StoreException;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class CheckpointsAndPurgeTest {
@@ -226,6 +227,21 @@ class CheckpointsAndPurgeTest {
                 .returns(true, PurgeRemotePrefixResponse::getDone)
                 .returns(3L, PurgeRemotePrefixResponse::getDeletedObjects);
         assertThat(next.list()).isEmpty();
+    }
+
+    @Test
+    void shouldNotBeginAPurgeWhileARestoreCouldBeWaitingForItsCommit() { // O14
+        world.upload(orders, 0, 1);
+        world.pass(1);
+        world.delete("orders");
+        world.commits = new CompletableFuture<>();
+
+        world.pass(2 * DELAY);
+        assertThat(world.keys(Bucket.directory(orders, 0))).isNotEmpty();
+
+        world.commits.complete(null);
+        world.pass(1000);
+        assertThat(world.keys(Keys.topic(orders))).isEmpty();
     }
 
     @Test
