@@ -265,11 +265,11 @@ public final class PartitionReader {
         AbortedRanges.View ranges = request.isolation() == ReadIsolation.COMMITTED
                 ? source.aborted().view()
                 : null;
-        // The tail can still have aborted batches that compaction removed from the files, and whose ranges were
-        // dropped.
-        Chunk first = ranges == null || ranges.isInMemoryFrom(position)
-                ? source.tail().find(position)
-                : null;
+        // The tail can still have records that compaction removed from the files: deleted values, and aborted
+        // batches whose ranges were dropped.
+        boolean isTailCurrent =
+                position >= source.log().compactedEndOffset() && (ranges == null || ranges.isInMemoryFrom(position));
+        Chunk first = isTailCurrent ? source.tail().find(position) : null;
         if (first == null || first.endOffset() > visibleEnd) {
             if (!pausesForPace()) {
                 readCold(wantedBytes, visibleEnd, ranges);

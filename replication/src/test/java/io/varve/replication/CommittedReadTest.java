@@ -180,6 +180,22 @@ class CommittedReadTest {
         }
     }
 
+    @Test
+    void shouldNotServeFromTheTailCacheWhatCompactionHasRemoved() throws Exception {
+        LogSettings compacted = SETTINGS.withCompaction(new CompactionSettings(true, 0, 0, Long.MAX_VALUE, 0));
+        try (ReplicaHouse house = new ReplicaHouse(new SimFs(1), CACHED, compacted, LoopClock.SYSTEM)) {
+            Partition partition = house.lead(0, 1);
+            write(partition, 1, 0);
+            end(partition, 1, false);
+            compact(house.log(partition));
+
+            Deliveries reader = read(partition, 0, ReadIsolation.UNCOMMITTED);
+
+            assertThat(reader.next().nextOffset()).isPositive();
+            assertThat(reader.dataBatches).hasValue(0);
+        }
+    }
+
     private static void compact(PartitionLog log) throws LogException {
         long endOffset = get(log.roll().thenApply(rolled -> log.writtenEndOffset()));
         try (CompactionPass pass =
