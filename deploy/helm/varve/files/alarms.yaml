@@ -130,6 +130,10 @@ groups:
         expr: increase(varve_repair_bytes_total[1h]) + increase(varve_repair_rebuilds_total[1h]) > 0
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} has repaired damaged data; check its disk"}
+      - alert: VarveCertificateExpiring
+        expr: varve_certificate_time_left_seconds and varve_certificate_expiring == 1
+        labels: {severity: ticket}
+        annotations: {summary: "the certificate of {{ $labels.instance }} or its CA has {{ $value | humanizeDuration }} left"}
       - alert: VarveScrubOverdue
         expr: varve_scrub_overdue_seconds > 0
         for: 1h

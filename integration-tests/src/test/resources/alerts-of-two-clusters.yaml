@@ -80,6 +80,17 @@ tests:
           - {labels: '{alertname="VarveReplicaDamaged", LABEL="a", instance="2"}', value: 1}
           - {labels: '{alertname="VarveNoIntactCopy", LABEL="a", instance="1"}', value: 1}
           - {labels: '{alertname="VarveDamageRepaired", LABEL="b", instance="1"}', value: 1}
+  - name: only a certificate that its node reports as expiring fires an alert
+    interval: 1m
+    input_series:
+      - {series: 'varve_certificate_time_left_seconds{LABEL="a", instance="1"}', values: 90000x2}
+      - {series: 'varve_certificate_expiring{LABEL="a", instance="1"}', values: 1x2}
+      - {series: 'varve_certificate_time_left_seconds{LABEL="b", instance="1"}', values: 3000x2}
+      - {series: 'varve_certificate_expiring{LABEL="b", instance="1"}', values: 0x2}
+    promql_expr_test:
+      - expr: count by (LABEL) (ALERTS{alertname="VarveCertificateExpiring", alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{labels: '{LABEL="a"}', value: 1}]
   - name: an overdue scrub pass fires an alert after an hour
     interval: 1m
     input_series:

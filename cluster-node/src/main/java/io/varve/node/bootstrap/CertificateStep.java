@@ -174,7 +174,7 @@ final class CertificateStep implements NodeStep {
     private void checkValidity() {
         List<X509Certificate> all = chains().flatMap(List::stream).toList();
         Instant now = Instant.now();
-        Optional<Instant> expiry = nearExpiry(all, now);
+        Optional<Instant> expiry = nearExpiry(inUse(), now);
         if (all.stream().anyMatch(forPeers().revocations()::has)) {
             report(
                     true,
@@ -182,6 +182,13 @@ final class CertificateStep implements NodeStep {
         } else if (expiry.isEmpty()) {
             problem = "";
             health.clear(COMPONENT);
+        } else if (!expiry.equals(nearExpiry(all, now))) {
+            Instant end = expiry.get();
+            report(
+                    now.isAfter(end),
+                    ("the CA of the node's certificate %s on %s, after which clients refuse the certificate; replace"
+                                    + " the CA as docs/security.md describes")
+                            .formatted(now.isAfter(end) ? "expired" : "expires", end));
         } else {
             Instant end = expiry.get();
             report(
@@ -190,6 +197,26 @@ final class CertificateStep implements NodeStep {
                                     + " node reloads without a restart")
                             .formatted(now.isAfter(end) ? "expired" : "expires", end));
         }
+    }
+
+    /** Returns the certificates that this node presents, and the CAs that have issued them. */
+    private List<X509Certificate> inUse() {
+        return chains().flatMap(chain -> Stream.concat(chain.stream(), ofClients.issuerOf(chain).stream()))
+                .toList();
+    }
+
+    boolean isExpiring() {
+        return nearExpiry(inUse(), Instant.now()).isPresent();
+    }
+
+    /** Returns the time until the first certificate in use expires, or infinity without TLS. */
+    double secondsLeft() {
+        Instant now = Instant.now();
+        return inUse().stream()
+                .mapToDouble(one ->
+                        Duration.between(now, one.getNotAfter().toInstant()).toSeconds())
+                .min()
+                .orElse(Double.POSITIVE_INFINITY);
     }
 
     /** Returns the earliest expiry among the certificates that are due for a warning, or empty if none is. */

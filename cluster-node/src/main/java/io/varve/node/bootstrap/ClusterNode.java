@@ -259,6 +259,8 @@ public final class ClusterNode implements AutoCloseable {
         metrics.collect(new StallMetrics(base.nodeId(), base::image, health::progress));
         var gauges = new NodeGauges(metrics.registry());
         gauges.bindTasks(tasks);
+        CertificateStep certificate = base.access().certificate();
+        gauges.bindCertificates(certificate::isExpiring, certificate::secondsLeft);
         gauges.bindDisk(disk, config.storage().directory());
         gauges.bindMetadata(partitions.partitions().follower());
         gauges.bindChunks();

@@ -16,6 +16,7 @@ import io.varve.storage.Chunk;
 import io.varve.storage.DataDirectory;
 import java.io.File;
 import java.nio.file.Path;
+import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.ToDoubleFunction;
@@ -104,6 +105,17 @@ public final class NodeGauges {
                 "varve.scrub.overdue.seconds",
                 "Time by which the running scrub pass has exceeded a week; otherwise 0.",
                 scrubber::overdueSeconds);
+    }
+
+    public void bindCertificates(BooleanSupplier isExpiring, DoubleSupplier secondsLeft) {
+        gauge(
+                "varve.certificate.expiring",
+                "1 if the node's certificate or its CA is due for renewal or has expired, otherwise 0.",
+                () -> isExpiring.getAsBoolean() ? 1 : 0);
+        gauge(
+                "varve.certificate.time.left.seconds",
+                "Time until the node's certificate or its CA expires; infinite without TLS.",
+                secondsLeft);
     }
 
     public void bindTasks(TaskHealth tasks) {

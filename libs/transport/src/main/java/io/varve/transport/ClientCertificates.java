@@ -11,10 +11,13 @@ import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.X509ExtendedTrustManager;
+import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,6 +75,17 @@ public final class ClientCertificates {
             return "was issued by \"" + CertificateNames.common(own.getIssuerX500Principal())
                     + "\", and no CA of this cluster accepts it as a client certificate";
         }
+    }
+
+    /** Returns the CA in the file that has issued a chain. Of several with that name, it is the one that expires last. */
+    public Optional<X509Certificate> issuerOf(List<X509Certificate> chain) {
+        X509ExtendedTrustManager trusted = authorities;
+        X500Principal name = chain.get(chain.size() - 1).getIssuerX500Principal();
+        return trusted == null
+                ? Optional.empty()
+                : Arrays.stream(trusted.getAcceptedIssuers())
+                        .filter(ca -> ca.getSubjectX500Principal().equals(name))
+                        .max(Comparator.comparing(X509Certificate::getNotAfter));
     }
 
     /** The authorities, for people. */

@@ -8,6 +8,7 @@ import io.netty.handler.ssl.SslContextBuilder;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -126,6 +127,10 @@ public final class PeerTls {
         try {
             trusted.checkClientTrusted(chain, chain[0].getPublicKey().getAlgorithm());
         } catch (CertificateException e) {
+            Instant end = chain[0].getNotAfter().toInstant();
+            if (Instant.now().isAfter(end)) {
+                throw new TlsFileException("the certificate in " + file + " expired on " + end, remedy, e);
+            }
             throw new TlsFileException(
                     "no CA in " + AUTHORITIES_FILE + " can verify the certificate in " + file + ": " + e.getMessage(),
                     "use a certificate and a CA that belong to the same cluster and are both valid today",

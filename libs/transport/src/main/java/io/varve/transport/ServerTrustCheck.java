@@ -59,7 +59,8 @@ final class ServerTrustCheck extends X509ExtendedTrustManager {
         X509Certificate shown = chain[0];
         Instant now = Instant.now();
         if (now.isAfter(shown.getNotAfter().toInstant())) {
-            return "the server's certificate expired on " + shown.getNotAfter().toInstant() + "; see varve cert status";
+            return "the server's certificate expired on " + shown.getNotAfter().toInstant()
+                    + "; replace tls.crt and tls.key on that node, which reloads them without a restart";
         }
         if (now.isBefore(shown.getNotBefore().toInstant())) {
             return "the server's certificate is not valid before "
