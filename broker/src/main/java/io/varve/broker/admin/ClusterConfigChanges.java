@@ -127,10 +127,14 @@ record ClusterConfigChanges(AdminContext context, AuditLog audit) {
 
     /** Refuses a default with which no topic could be created. */
     private Optional<String> beyondCluster(MetadataImage image, String name, String value) {
-        if ((name.equals(ClusterConfigCatalog.BACKUP) || name.equals(ClusterConfigCatalog.TIERED_BY_DEFAULT))
-                && image.featureLevel() < FeatureRange.CLUSTER_COPIES) {
+        int level = switch (name) {
+            case ClusterConfigCatalog.BACKUP, ClusterConfigCatalog.TIERED_BY_DEFAULT -> FeatureRange.CLUSTER_COPIES;
+            case ClusterConfigCatalog.DELETE_TOPIC_ENABLE -> FeatureRange.DELETION_SWITCH;
+            default -> 0;
+        };
+        if (image.featureLevel() < level) {
             return Optional.of("%s needs feature level %d, but the cluster is at level %d: finish the upgrade first"
-                    .formatted(name, FeatureRange.CLUSTER_COPIES, image.featureLevel()));
+                    .formatted(name, level, image.featureLevel()));
         }
         int nodes = image.brokers().size();
         if (name.equals(ClusterConfigCatalog.REPLICATION_FACTOR) && Long.parseLong(value) > nodes) {

@@ -28,18 +28,21 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 
 /** Describes and changes the configs of topics and of the cluster, and describes the settings of nodes. {@link AdminOperations} states the contract. */
 public final class ConfigAdmin {
 
     private final AdminContext context;
     private final GroupConfigAdmin groups;
+    private final AuditLog audit;
     private final ClusterConfigChanges clusterChanges;
 
     ConfigAdmin(AdminContext context, GroupConfigAdmin groups, AuditLog audit) {
         this.clusterChanges = new ClusterConfigChanges(context, audit);
         this.context = context;
         this.groups = groups;
+        this.audit = audit;
     }
 
     GroupConfigAdmin groups() {
@@ -85,8 +88,21 @@ public final class ConfigAdmin {
         return context.onCallThread(
                 caller,
                 changes -> Futures.all(changes.stream()
-                        .map(change -> TopicConfigChanges.alter(context, caller, change, validateOnly))
+                        .map(change -> TopicConfigChanges.alter(context, caller, change, validateOnly)
+                                .thenApply(result -> validateOnly ? result : audited(caller, result)))
                         .toList()));
+    }
+
+    private TopicConfigResult audited(Caller caller, TopicConfigResult result) {
+        if (!result.hasError()) {
+            audit.changed(
+                    caller,
+                    result.getConfigsList().stream()
+                            .map(config ->
+                                    config.getName() + "=" + config.getAfter() + " (was " + config.getBefore() + ")")
+                            .collect(Collectors.joining(", ", "configs of topic " + result.getTopic() + ": ", "")));
+        }
+        return result;
     }
 
     public Authorized<DescribeNodeConfigsRequest, DescribeNodeConfigsResponse> nodeSettings(Caller caller) {

@@ -6,8 +6,10 @@ import io.varve.broker.data.PartitionQueries;
 import io.varve.broker.data.RecordDeletions;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
+import io.varve.broker.error.Refusals;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.NewTopicSpec;
+import io.varve.metadata.image.ClusterConfigs;
 import io.varve.metadata.image.CommandResult.TopicResult;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
@@ -224,6 +226,12 @@ public final class TopicAdmin {
     /** The command names the topic, so it must not reach one that was created while the request waited for a backup. */
     private Optional<Error> deletionRefusal(Caller caller, MetadataImage before, String name) {
         MetadataImage now = context.image().get();
+        if (!ClusterConfigs.of(now).isTopicDeletionEnabled()) {
+            return Optional.of(Refusals.of(
+                    ErrorReason.ERROR_REASON_TOPIC_DELETION_DISABLED,
+                    "topic " + name + " cannot be deleted while the cluster config delete.topic.enable is false",
+                    "to delete it, first run varve config unset cluster delete.topic.enable"));
+        }
         return now.topic(name)
                 .filter(topic -> before.topic(topic.id()).isEmpty())
                 .map(

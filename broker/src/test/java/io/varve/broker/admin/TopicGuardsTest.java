@@ -2,6 +2,7 @@
 package io.varve.broker.admin;
 
 import static io.varve.proto.v1.ErrorReason.ERROR_REASON_POLICY_VIOLATION;
+import static io.varve.proto.v1.ErrorReason.ERROR_REASON_TOPIC_DELETION_DISABLED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -15,6 +16,7 @@ import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.MetadataRecord.RemoteStoreRecord;
 import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.proto.v1.AlterClusterConfigsRequest;
 import io.varve.proto.v1.AlterTopicConfigsRequest;
 import io.varve.proto.v1.ChangedConfig;
 import io.varve.proto.v1.CreatePartitionsRequest;
@@ -144,6 +146,48 @@ class TopicGuardsTest {
     }
 
     @Test
+    void shouldDeleteNoTopicWhileTheClusterDisablesIt() {
+        create(false, topic("ledger", 1));
+        alterCluster(AlterClusterConfigsRequest.newBuilder().putSet("delete.topic.enable", "FALSE"));
+
+        assertThat(delete("ledger").get(0).getError().getReason()).isEqualTo(ERROR_REASON_TOPIC_DELETION_DISABLED);
+
+        alterCluster(AlterClusterConfigsRequest.newBuilder().addUnset("delete.topic.enable"));
+        assertThat(delete("ledger")).noneMatch(DeleteTopicResult::hasError);
+    }
+
+    @Test
+    void shouldNotDisableDeletionsWhileANodeCouldIgnoreIt() {
+        node.image.plus(new FeatureRecord(FeatureRange.DELETION_SWITCH - 1));
+
+        assertThatThrownBy(() ->
+                        alterCluster(AlterClusterConfigsRequest.newBuilder().putSet("delete.topic.enable", "false")))
+                .hasMessageContaining("needs feature level 14");
+    }
+
+    @Test
+    void shouldAuditTheOldAndTheNewValueOfATopicConfigButNoDryRun() {
+        create(false, topic("a", 1).putConfigs("retention.ms", "30d"));
+        var request = AlterTopicConfigsRequest.newBuilder();
+        request.addChangesBuilder().setTopic("a").putSet("retention.ms", "30");
+
+        for (boolean validateOnly : List.of(true, false)) {
+            node.broker
+                    .admin()
+                    .configs()
+                    .alterTopicConfigs(
+                            ADMIN, request.setValidateOnly(validateOnly).build())
+                    .join();
+        }
+
+        assertThat(node.security.audit)
+                .filteredOn(line -> line.contains("configs of topic a"))
+                .singleElement()
+                .asString()
+                .contains("retention.ms=30 (was 2592000000)");
+    }
+
+    @Test
     void shouldRefuseBothBelowTheirFeatureLevel() {
         node.image.plus(new FeatureRecord(FeatureRange.ENTITY_CONFIGS - 1));
 
@@ -193,6 +237,15 @@ class TopicGuardsTest {
         assertThat(result.getConfigsList())
                 .extracting(ChangedConfig::getName, ChangedConfig::getAfter)
                 .containsExactly(tuple("remote.storage.enable", "true"), tuple("local.retention.ms", "3600000"));
+    }
+
+    private void alterCluster(AlterClusterConfigsRequest.Builder request) {
+        node.broker
+                .admin()
+                .configs()
+                .clusterConfigChanges(ADMIN)
+                .submit(request.build())
+                .join();
     }
 
     private static NewTopic.Builder topic(String name, int partitions) {

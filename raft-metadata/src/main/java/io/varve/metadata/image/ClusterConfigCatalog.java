@@ -33,6 +33,7 @@ public final class ClusterConfigCatalog {
     public static final String HEALING_REPLACE_AFTER_MS = "healing.replace.after.ms";
     public static final String HEALING_REBALANCE = "healing.rebalance.enable";
     public static final String HEALING_RATE = "healing.bytes.per.second";
+    public static final String DELETE_TOPIC_ENABLE = "delete.topic.enable";
     public static final String BACKUP = "backup.enable";
 
     public static final String TIERED_BY_DEFAULT = TOPIC_DEFAULT + TieringConfigs.ENABLE;
@@ -80,7 +81,7 @@ public final class ClusterConfigCatalog {
 
     private static SortedMap<String, ClusterConfigKey> keys() {
         var keys = new TreeMap<String, ClusterConfigKey>();
-        Stream.of(topicDefaults(), topicSizes(), nodeKeys(), healingKeys(), backupKeys())
+        Stream.of(topicDefaults(), topicSizes(), nodeKeys(), healingKeys(), backupKeys(), guardKeys())
                 .flatMap(List::stream)
                 .forEach(key -> keys.put(key.name(), key));
         return Collections.unmodifiableSortedMap(keys);
@@ -196,6 +197,15 @@ public final class ClusterConfigCatalog {
                         NEW_TOPICS,
                         "The value of remote.storage.enable for topics that are created without it. It needs feature"
                                 + " level 13."));
+    }
+
+    private static List<ClusterConfigKey> guardKeys() {
+        return List.of(ofCluster(
+                DELETE_TOPIC_ENABLE,
+                new OneOf(List.of("false", "true")),
+                "true",
+                "at once",
+                "Whether clients can delete topics. It needs feature level 14."));
     }
 
     private static ClusterConfigKey ofCluster(

@@ -59,6 +59,10 @@ public record ClusterConfigs(EntityConfigs entities) {
         return defaults;
     }
 
+    public boolean isTopicDeletionEnabled() {
+        return !"false".equals(entities.cluster().get(ClusterConfigCatalog.DELETE_TOPIC_ENABLE));
+    }
+
     /** Whether the whole cluster is backed up (O21). */
     public boolean isBackupEnabled() {
         return "true".equals(entities.cluster().get(ClusterConfigCatalog.BACKUP));

@@ -88,6 +88,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on, replicas with holes stay in service, and are patched from other copies (H1 to H13). */
     public static final int REPAIR = 14;
 
+    /** From this level on, every node obeys the cluster config {@code delete.topic.enable}. */
+    public static final int DELETION_SWITCH = 14;
+
     /** The levels that this release supports. */
     public static final FeatureRange SUPPORTED = new FeatureRange(1, FULL_DISKS);
 
