@@ -182,20 +182,15 @@ final class CertificateStep implements NodeStep {
         } else if (expiry.isEmpty()) {
             problem = "";
             health.clear(COMPONENT);
-        } else if (!expiry.equals(nearExpiry(all, now))) {
-            Instant end = expiry.get();
-            report(
-                    now.isAfter(end),
-                    ("the CA of the node's certificate %s on %s, after which clients refuse the certificate; replace"
-                                    + " the CA as docs/security.md describes")
-                            .formatted(now.isAfter(end) ? "expired" : "expires", end));
         } else {
             Instant end = expiry.get();
-            report(
-                    now.isAfter(end),
-                    ("the node's certificate %s on %s, after which connections fail; replace its files, which the"
-                                    + " node reloads without a restart")
-                            .formatted(now.isAfter(end) ? "expired" : "expires", end));
+            boolean isCa = !expiry.equals(nearExpiry(all, now));
+            String message = isCa
+                    ? "the CA of the node's certificate %s on %s, after which clients refuse the certificate; replace"
+                            + " the CA as docs/security.md describes"
+                    : "the node's certificate %s on %s, after which connections fail; replace its files, which the"
+                            + " node reloads without a restart";
+            report(now.isAfter(end), message.formatted(now.isAfter(end) ? "expired" : "expires", end));
         }
     }
 
