@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.check;
 
+import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.storage.LogId;
 import java.time.Duration;
@@ -36,6 +37,10 @@ public interface ClusterView {
 
     /** The newest that the controllers' log has committed. */
     MetadataImage committed();
+
+    /** Returns the command that has produced the committed image, or null. */
+    @Nullable
+    CommandBody lastCommand();
 
     /** What the replicas of a node act on; null if it does not run, or has no metadata yet. */
     @Nullable

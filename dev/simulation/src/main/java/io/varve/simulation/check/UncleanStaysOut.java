@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.check;
 
+import io.varve.metadata.command.CommandBody.AlterPartition;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.storage.LogId;
@@ -93,10 +94,12 @@ final class UncleanStaysOut extends Invariant {
                         partition.id,
                         "node " + node + " came back unclean and is eligible without having been in sync: " + image);
             } else if (image.isr().contains(node)) {
-                if (image.leader() == node && !wasChosenUnclean(partition, image) && !tookOver(partition, image, now)) {
+                boolean isElected = image.leader() == node && wasChosenUnclean(partition, image);
+                boolean isRecreated = partition.before == null; // after a quorum recovery forgot it (P50)
+                if (!isElected && !isRecreated && !isAdmitted(partition, node, entry.getValue())) {
                     fail(
                             partition.id,
-                            "node " + node + " came back unclean and leads without having been in sync: " + image);
+                            "node " + node + " came back unclean and is in the ISR without an admission: " + image);
                 }
                 i.remove();
             }
@@ -110,29 +113,18 @@ final class UncleanStaysOut extends Invariant {
     }
 
     /**
-     * Whether it was taken in and made the leader by one entry: a leader on its way out hands over to the first that it
-     * can take in (P42), which makes two partition epochs; and where the last new replica of a move gets in sync, the old
-     * leader may leave (P43). A stalled leader also hands over to the first replica that it admits, and may stay in the ISR (P66).
+     * Whether this entry is the current leader's proposal of an ISR with that node, under a node epoch that is not older than its registration.
+     * The same entry may make the node the leader (P42, P43, P66).
      */
-    private static boolean tookOver(PartitionTruth partition, PartitionImage image, MetadataImage now) {
+    private boolean isAdmitted(PartitionTruth partition, int node, long registeredEpoch) {
         PartitionImage before = partition.before;
-        if (before != null
-                && now.broker(before.leader())
-                        .filter(b -> !b.fenced() && b.isStalled())
-                        .isPresent()
-                && image.partitionEpoch() >= before.partitionEpoch() + 2) {
-            return true;
-        }
-        if (before != null && before.move().isPresent() && image.move().isEmpty()) {
-            return before.hasLeader() && !image.isr().contains(before.leader());
-        }
         return before != null
-                && before.isr().contains(before.leader())
-                && now.broker(before.leader())
-                        .filter(b -> !b.fenced() && b.liveness().shuttingDown())
-                        .isPresent()
-                && !image.isr().contains(before.leader())
-                && image.leaderEpoch() == before.leaderEpoch() + 1
-                && image.partitionEpoch() == before.partitionEpoch() + 2;
+                && evidence.cluster.lastCommand() instanceof AlterPartition alter
+                && alter.leader().nodeId() == before.leader()
+                && alter.partitions().stream()
+                        .filter(proposal -> new LogId(proposal.topicId(), proposal.partition()).equals(partition.id))
+                        .filter(proposal -> proposal.leaderEpoch() == before.leaderEpoch())
+                        .flatMap(proposal -> proposal.newIsr().stream())
+                        .anyMatch(member -> member.nodeId() == node && member.brokerEpoch() >= registeredEpoch);
     }
 }

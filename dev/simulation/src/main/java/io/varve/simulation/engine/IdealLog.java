@@ -200,6 +200,10 @@ public final class IdealLog {
         commitListener = listener;
     }
 
+    public byte @Nullable [] lastCommand() {
+        return commits.isEmpty() ? null : commit(commits.size() - 1).entry().bytes;
+    }
+
     public long elections() {
         return elections;
     }
@@ -428,10 +432,10 @@ public final class IdealLog {
                     "metadata entry " + index + ": " + applied.fatal().get());
         }
         image = applied.image();
-        commitListener.accept(image);
-        scheduler.trace().fact(index * 31 + applied.delta().records().size());
         commits.add(new IdealCommit(
                 entry, new ApplyReply(index, entry.term, applied.result()), applied.delta(), image, scheduler.now()));
+        commitListener.accept(image);
+        scheduler.trace().fact(index * 31 + applied.delta().records().size());
         if (random.chance(duplicates)) {
             IdealEntry again = new IdealEntry(entry.bytes, entry.term, null, null);
             long delay = random.logUniform(1_000_000L, 2_000_000_000L);

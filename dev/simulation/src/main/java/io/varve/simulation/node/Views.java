@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.node;
 
+import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.machine.CommandCodec;
+import io.varve.metadata.machine.CommandCodec.Decoded;
 import io.varve.replication.Role;
 import io.varve.replication.leader.Leader;
 import io.varve.replication.port.ReplicaStatus;
@@ -64,6 +67,14 @@ final class Views implements ClusterView {
     public long brokerEpoch(int node) {
         RunningNode process = running(node);
         return process == null || process.brokerEpoch() == 0 ? -1 : process.brokerEpoch();
+    }
+
+    @Override
+    public @Nullable CommandBody lastCommand() {
+        byte[] bytes = log.lastCommand();
+        return bytes != null && CommandCodec.decode(bytes) instanceof Decoded.Understood decoded
+                ? decoded.command().body()
+                : null;
     }
 
     @Override

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.check;
 
+import io.varve.metadata.command.BrokerRef;
+import io.varve.metadata.command.CommandBody;
+import io.varve.metadata.command.CommandBody.AlterPartition;
+import io.varve.metadata.command.CommandBody.PartitionToAlter;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
@@ -11,11 +15,13 @@ import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.PartitionImage.Assignment;
 import io.varve.metadata.image.PartitionImage.InSync;
 import io.varve.metadata.image.PartitionImage.Leadership;
+import io.varve.metadata.image.Slowness;
 import io.varve.replication.AckLevel;
 import io.varve.storage.Durability;
 import io.varve.storage.LogId;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +41,7 @@ final class FakeCluster implements ClusterView {
     MetadataImage image = MetadataImage.EMPTY;
     long boundValue;
     long bytesInFlight;
+    private @Nullable CommandBody command;
     private int min = 2;
     private int partitionEpoch;
     private long nextValue;
@@ -92,6 +99,27 @@ final class FakeCluster implements ClusterView {
         checker.committed(image);
     }
 
+    void stall(int node) {
+        BrokerImage broker = image.broker(node).orElseThrow();
+        Slowness mark = Slowness.ofStall(Slowness.Cause.DISK, "disk", 2_000_000_000L);
+        image = image.plus(new BrokerRecord(broker.withSlowness(Optional.of(mark))))
+                .at(image.index() + 1, 1);
+        checker.committed(image);
+    }
+
+    /** The next entry is the leader's proposal to add this node to the ISR. */
+    void admit(int node) {
+        admit(node, brokerEpoch(node));
+    }
+
+    void admit(int node, long nodeEpoch) {
+        PartitionImage now = image.partition(TOPIC, 0).orElseThrow();
+        BrokerRef leader = new BrokerRef(now.leader(), brokerEpoch(now.leader()));
+        List<BrokerRef> isr = List.of(leader, new BrokerRef(node, nodeEpoch));
+        command = new AlterPartition(
+                leader, List.of(new PartitionToAlter(TOPIC, 0, now.leaderEpoch(), now.partitionEpoch(), isr)));
+    }
+
     /** The next entry changes the partition twice. */
     void skipPartitionEpoch() {
         partitionEpoch++;
@@ -119,6 +147,7 @@ final class FakeCluster implements ClusterView {
         image = image.plus(new PartitionRecord(TOPIC, partition)).at(image.index() + 1, 1);
         replicas.values().forEach(replica -> replica.partitionEpoch = partition.partitionEpoch());
         checker.committed(image);
+        command = null;
     }
 
     void lead(int node, int leaderEpoch) {
@@ -221,6 +250,11 @@ final class FakeCluster implements ClusterView {
     @Override
     public long brokerEpoch(int node) {
         return brokerEpochs.getOrDefault(node, -1L);
+    }
+
+    @Override
+    public @Nullable CommandBody lastCommand() {
+        return command;
     }
 
     @Override

@@ -86,6 +86,7 @@ class MembershipInvariantsTest {
         left.restart(3, Stop.CRASH, 0);
         left.metadata(1, 2, List.of(1, 2), List.of(), 0);
         left.register(3);
+        left.admit(3);
         left.metadata(1, 2, List.of(1, 2, 3), List.of(), 0);
         left.metadata(1, 2, List.of(1), List.of(3), 0);
         assertThat(left.fired()).isEmpty();
@@ -133,9 +134,38 @@ class MembershipInvariantsTest {
         written.metadata(1, 1, List.of(1), List.of(2), 0);
         written.register(3);
         written.shutDown(1);
+        written.admit(3);
         written.skipPartitionEpoch();
         written.metadata(3, 2, List.of(3), List.of(1), 0);
         assertThat(written.fired()).isEmpty();
+    }
+
+    @Test
+    void shouldLetAStalledLeaderHandOverOnlyToTheUncleanReplicaThatItAdmits() {
+        for (int admitted : List.of(2, 3)) {
+            FakeCluster written = withUncleanNode3();
+            written.stall(1);
+            written.admit(admitted);
+            written.skipPartitionEpoch();
+            written.metadata(3, 2, List.of(1, 3), List.of(), 0);
+            assertThat(written.fired()).isEqualTo(admitted == 3 ? List.of() : List.of("I24"));
+        }
+    }
+
+    @Test
+    void shouldSeeAnUncleanFollowerAdmittedUnderItsOldNodeEpoch() {
+        FakeCluster written = withUncleanNode3();
+        written.admit(3, written.brokerEpoch(3) - 1);
+        written.metadata(1, 1, List.of(1, 3), List.of(), 0);
+        assertThat(written.fired()).containsExactly("I24");
+    }
+
+    private static FakeCluster withUncleanNode3() {
+        FakeCluster written = FakeCluster.healthy(Durability.WRITTEN);
+        written.restart(3, Stop.CRASH, 0);
+        written.metadata(1, 1, List.of(1), List.of(2), 0);
+        written.register(3);
+        return written;
     }
 
     @Test

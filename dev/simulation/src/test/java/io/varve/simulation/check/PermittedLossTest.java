@@ -28,6 +28,7 @@ class PermittedLossTest {
         cluster.metadata(0, 2, List.of(), List.of(), 0);
         cluster.nodes().forEach(cluster::register);
         cluster.metadata(1, 3, List.of(1), List.of(), 3);
+        cluster.admit(2);
         cluster.metadata(1, 3, List.of(1, 2), List.of(), 3);
         cluster.replica(1).isr = List.of(1, 2);
         cluster.replica(1).maximalIsr = List.of(1, 2);
