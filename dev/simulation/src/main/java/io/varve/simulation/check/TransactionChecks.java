@@ -45,6 +45,12 @@ final class TransactionChecks implements TransactionEvents {
     }
 
     @Override
+    public boolean isLost(int transaction) {
+        TransactionTruth.Transaction one = truth.transaction(transaction);
+        return truth.isDecisionLost(one) || truth.areOffsetsLost(one);
+    }
+
+    @Override
     public void staged(long batchId, ByteBuffer batch) {
         truth.staged(batchId, batch);
     }

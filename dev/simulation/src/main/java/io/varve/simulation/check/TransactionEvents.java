@@ -51,6 +51,9 @@ public interface TransactionEvents {
     /** A conditional batch got a final refusal (T28). */
     void conditionRefused(LogId id, long batchId);
 
+    /** Whether a permitted loss has removed the transaction's decision, its offsets or their marker. */
+    boolean isLost(int transaction);
+
     // ---- readers
 
     /** A leader of this epoch has told a reader the last stable offset. */

@@ -25,6 +25,7 @@ import io.varve.simulation.client.SimOperator;
 import io.varve.simulation.client.TransactionRequest;
 import io.varve.simulation.engine.FaultClass;
 import io.varve.simulation.engine.FaultPlan;
+import io.varve.simulation.engine.FaultPlanner;
 import io.varve.simulation.engine.SimRandom;
 import io.varve.simulation.tiering.CutChecks;
 import io.varve.simulation.tiering.TierChecks;
@@ -117,6 +118,8 @@ final class CutTraffic {
                 new TreeMap<>(Map.of(
                         "cleanup.policy",
                         policy,
+                        "durability",
+                        FaultPlanner.favoursLostUploads(world.plan().seed()) ? "written" : "flushed",
                         "min.cleanable.dirty.ratio",
                         "0.1",
                         TieringConfigs.DELETE_ON_DISABLE,

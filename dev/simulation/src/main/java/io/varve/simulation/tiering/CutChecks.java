@@ -6,7 +6,6 @@ import io.varve.group.GroupSettings;
 import io.varve.metadata.image.ClusterConfigs;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.RemotePrefix;
-import io.varve.metadata.image.TopicImage;
 import io.varve.proto.tiering.v1.Checkpoint;
 import io.varve.proto.tiering.v1.CheckpointedOffset;
 import io.varve.proto.tiering.v1.ClusterIndex;
@@ -67,8 +66,7 @@ public final class CutChecks {
                 if (listed.getConsistent()) {
                     neededKeys
                             .computeIfAbsent(
-                                    Keys.point(writer, listed.getMetadataIndex(), listed.getTimeMs()),
-                                    point -> checkPoint(image, point))
+                                    Keys.point(writer, listed.getMetadataIndex(), listed.getTimeMs()), this::checkPoint)
                             .stream()
                             .filter(needed -> !isPurged(needed))
                             .forEach(this::bytes);
@@ -84,12 +82,10 @@ public final class CutChecks {
         return prefix != null && checks.bucketChecks.isPurging(prefix);
     }
 
-    private List<String> checkPoint(MetadataImage image, String point) {
+    private List<String> checkPoint(String point) {
         checks.count("consistent points");
         List<String> keys = new ArrayList<>(List.of(point + "point"));
-        Map<String, TreeSet<Integer>> transactions = new TreeMap<>();
-        CheckpointedOffset offset =
-                CheckpointedOffset.newBuilder().setMetadata("-1 ").build();
+        Map<String, Part> parts = new TreeMap<>();
         for (String id : read(Formats.Type.CLUSTER_POINT, ClusterPoint.parser(), keys.get(0))
                 .getTopicsMap()
                 .values()) {
@@ -97,47 +93,52 @@ public final class CutChecks {
             keys.add(key);
             Checkpoint cut = read(Formats.Type.CHECKPOINT, Checkpoint.parser(), key);
             RemotePrefix prefix = RemotePrefix.parse(id).orElseThrow();
-            TierLog log = checks.log(new LogId(prefix.topicId(), 0));
-            if (!cut.getKept() || log.partition().lastUncleanEpoch() > 0 || checks.bucketChecks.isPurging(prefix)) {
-                continue;
-            }
-            History past = log.history.prefix(cut.getHighWatermarks(0));
-            long startOffset = checkKept(log, past, key + "-0", Keys.kept(prefix, 0), keys);
-            if (cut.getTopic().equals(MOVES)) {
-                offset = cut.getGroupsList().stream()
-                        .filter(group -> group.getName().equals(GROUP))
-                        .map(group -> group.getOffsets(0))
-                        .findFirst()
-                        .orElse(offset);
-                if (startOffset > offset.getOffset() && !hasCoordinatorLoss(image)) {
-                    checks.fail(
-                            "I61",
-                            log,
-                            "is kept from offset " + startOffset + ", but its group is at " + offset.getOffset());
-                }
-            }
-            if (List.of(MOVES, LEDGER).contains(cut.getTopic())) {
-                transactions.put(cut.getTopic(), committed(past));
+            if (cut.getKept() && !checks.bucketChecks.isPurging(prefix)) {
+                TierLog log = checks.log(new LogId(prefix.topicId(), 0));
+                History past = log.history.prefix(cut.getHighWatermarks(0));
+                long startOffset = checkKept(log, past, key + "-0", Keys.kept(prefix, 0), keys);
+                parts.put(cut.getTopic(), new Part(log, cut, startOffset, past));
             }
         }
-        TreeSet<Integer> moves = transactions.get(MOVES);
-        if (moves != null && transactions.size() == 2 && !hasCoordinatorLoss(image)) {
-            checks.count("cuts compared");
-            if (!moves.equals(transactions.get(LEDGER))
-                    || !offset.getMetadata().equals((moves.isEmpty() ? -1 : moves.last()) + " ")) {
-                checks.fail(
-                        "I61",
-                        point + " has the transactions " + transactions + " and the offset of " + offset.getMetadata());
-            }
+        Part moves = parts.get(MOVES);
+        Part ledger = parts.get(LEDGER);
+        if (moves != null && ledger != null) {
+            compare(point, moves, ledger);
         }
         return keys;
     }
 
-    private static boolean hasCoordinatorLoss(MetadataImage image) {
-        return image.topics().all().stream()
-                .filter(TopicImage::internal)
-                .flatMap(topic -> topic.partitions().stream())
-                .anyMatch(partition -> partition.lastUncleanEpoch() > 0);
+    /** One topic at a point, with its history until then. */
+    private record Part(TierLog log, Checkpoint cut, long startOffset, History past) {}
+
+    private void compare(String point, Part moves, Part ledger) {
+        CheckpointedOffset offset = moves.cut().getGroupsList().stream()
+                .filter(group -> group.getName().equals(GROUP))
+                .map(group -> group.getOffsets(0))
+                .findFirst()
+                .orElse(CheckpointedOffset.newBuilder().setMetadata("-1 ").build());
+        var cut = new CutTransactions(
+                committed(moves.past()),
+                committed(ledger.past()),
+                Integer.parseInt(offset.getMetadata().trim()),
+                number -> checks.isTransactionLost(number)
+                        || moves.log().uncertainValues.contains(Integer.toString(number))
+                        || ledger.log().uncertainValues.contains(Integer.toString(number)));
+        checks.count("cuts compared");
+        if (cut.isCheckedAfterLoss()) {
+            checks.count("cuts compared after a loss");
+        }
+        cut.all()
+                .forEach(number ->
+                        checks.count("transactions in cuts " + (cut.isLost().test(number) ? "exempted" : "checked")));
+        if (!cut.isAtomic()) {
+            checks.fail("I61", point + " has " + cut);
+        } else if (moves.startOffset() > offset.getOffset() && !cut.mayLackOffset()) {
+            checks.fail(
+                    "I61",
+                    moves.log(),
+                    "is kept from offset " + moves.startOffset() + ", but its group is at " + offset.getOffset());
+        }
     }
 
     private static TreeSet<Integer> committed(History past) {
@@ -161,7 +162,7 @@ public final class CutChecks {
         long start = manifest.getLogStartOffset();
         Map<String, String> kept = past.state(batches, start, past.endOffset());
         Map<String, String> expected = past.state(start, past.endOffset());
-        if (!kept.equals(expected)) {
+        if (!checks.haveSameKeys(log, past, past.endOffset(), kept, expected)) {
             checks.fail("I61", log, "has the keys " + kept + " in " + key + " instead of " + expected);
         }
         return start;

@@ -134,9 +134,15 @@ public final class TierChecks implements UserLogs.Observer, UserLogs.Tiers {
 
     /** Compares the values of the certain keys in two states of a backup, and counts the keys. */
     boolean haveSameKeys(TierLog log, Backup backup, Map<String, String> actual, Map<String, String> expected) {
+        return haveSameKeys(log, backup.history(), backup.endOffset(), actual, expected);
+    }
+
+    /** The same for two states of this history below an offset. */
+    boolean haveSameKeys(
+            TierLog log, History of, long endOffset, Map<String, String> actual, Map<String, String> expected) {
         Map<String, String> both = new TreeMap<>(actual);
         both.putAll(expected);
-        Set<String> certain = log.certain(both, backup).keySet();
+        Set<String> certain = log.certain(both, of, endOffset).keySet();
         both.keySet().forEach(key -> count(certain.contains(key) ? "keys checked" : "keys exempted"));
         return certain.stream().allMatch(key -> Objects.equals(actual.get(key), expected.get(key)));
     }
@@ -181,6 +187,10 @@ public final class TierChecks implements UserLogs.Observer, UserLogs.Tiers {
 
     long earliestMillis(int node) {
         return Objects.requireNonNull(clocks.nodes().get(node)).earliestWallMillis();
+    }
+
+    boolean isTransactionLost(int transaction) {
+        return checker.transactions().isLost(transaction);
     }
 
     boolean hasOnlyDamagedCopy(TierLog log) {

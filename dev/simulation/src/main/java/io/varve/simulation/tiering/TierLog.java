@@ -57,6 +57,9 @@ final class TierLog {
     /** For each key of a lost or {@link #uncertain} batch, the offset of that loss. */
     private final Map<String, Long> uncertainKeys = new HashMap<>();
 
+    /** The values of those batches. */
+    final Set<String> uncertainValues = new HashSet<>();
+
     private final NavigableMap<Integer, History> abandoned = new TreeMap<>(); // by the epoch of the election
     private @Nullable History justAbandoned;
 
@@ -104,7 +107,10 @@ final class TierLog {
             Stream.concat(history.undecided().stream(), justAbandoned.between(endOffset, Long.MAX_VALUE).stream())
                     .filter(History::isData)
                     .flatMap(batch -> batch.items().stream())
-                    .forEach(item -> uncertainKeys.put(item.key(), endOffset));
+                    .forEach(item -> {
+                        uncertainKeys.put(item.key(), endOffset);
+                        uncertainValues.add(item.value());
+                    });
         }
     }
 
@@ -112,10 +118,10 @@ final class TierLog {
      * Returns a state of the backup without the keys that compaction may have removed because of records or markers
      * that were then lost. A key counts again once the backup has a later write of it.
      */
-    Map<String, String> certain(Map<String, String> state, Backup backup) {
+    Map<String, String> certain(Map<String, String> state, History of, long endOffset) {
         Map<String, String> certain = new TreeMap<>(state);
         uncertainKeys.forEach((key, offset) -> {
-            if (!backup.history().writes(key, offset, backup.endOffset())) {
+            if (!of.writes(key, offset, endOffset)) {
                 certain.remove(key);
             }
         });
