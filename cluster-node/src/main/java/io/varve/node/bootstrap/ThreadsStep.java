@@ -19,6 +19,7 @@ import io.varve.replication.port.NodePush;
 import io.varve.replication.producer.ProducerMemory;
 import io.varve.storage.ReadCache;
 import io.varve.transport.EventLoops;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -39,6 +40,12 @@ final class ThreadsStep implements NodeStep {
     /** The read cache may borrow a quarter of the read budget. A node without a tail cache caches nothing. */
     private static final int READ_BUDGET_PER_CACHE = 4;
 
+    /**
+     * P64: a read or a call may wait for a busy disk or for the controller. Counting that at once would mark healthy nodes, and would raise the
+     * delay with which a stalled controller is compared (P65).
+     */
+    private static final Duration READ_AND_CALL_GRACE = Duration.ofSeconds(30);
+
     private final NodeConfig config;
     private final ReadCache readCache;
     private final ThreadWatch watch = new ThreadWatch();
@@ -50,13 +57,15 @@ final class ThreadsStep implements NodeStep {
     private @Nullable LoopGroup loops;
     private @Nullable EventLoops network;
     private @Nullable EventLoops control;
-    private @Nullable ExecutorService coldReads;
-    private @Nullable ExecutorService backlogReads;
-    private @Nullable ExecutorService calls;
+    private @Nullable WatchedPool coldReads;
+    private @Nullable WatchedPool backlogReads;
+    private @Nullable WatchedPool calls;
     private @Nullable ExecutorService codecs;
     private @Nullable ExecutorService voterNotes;
     private final TaskWatch tasks;
     private @Nullable SteadyTimer timer;
+
+    private record WatchedPool(ExecutorService threads, Executor tasks) {}
 
     /** @param tasks receives the outcome of each run of a periodic task */
     ThreadsStep(NodeConfig config, TaskWatch tasks) {
@@ -87,14 +96,19 @@ final class ThreadsStep implements NodeStep {
                 config.memory().tailCacheBytes(),
                 NetworkLoop.factory(carrying),
                 push);
-        coldReads = ThreadPools.fixed("cold-read", config.threads().coldReads());
-        backlogReads = ThreadPools.fixed("backlog-read", config.threads().coldReads());
-        calls = ThreadPools.fixed("call", 2 * config.threads().network());
+        coldReads = watchedPool("cold-read", config.threads().coldReads());
+        backlogReads = watchedPool("backlog-read", config.threads().coldReads());
+        calls = watchedPool("call", 2 * config.threads().network());
         codecs = ThreadPools.fixed("codec", codecThreads());
         voterNotes = ThreadPools.fixed("voter-note", VOTER_NOTES);
         timer = new SteadyTimer("timer", tasks);
         timer.every("evicting idle producers", ProducerEviction.INTERVAL, new ProducerEviction(producerMemory)::run);
         timer.every("pacing background work", BackgroundPace.INTERVAL, pace::adjust);
+    }
+
+    private WatchedPool watchedPool(String name, int threads) {
+        ExecutorService pool = ThreadPools.fixed(name, threads);
+        return new WatchedPool(pool, watch.watchPool(pool, READ_AND_CALL_GRACE));
     }
 
     private long heapPerCodecThread() {
@@ -137,12 +151,12 @@ final class ThreadsStep implements NodeStep {
         return Objects.requireNonNull(control);
     }
 
-    ExecutorService coldReads() {
-        return Objects.requireNonNull(coldReads);
+    Executor coldReads() {
+        return Objects.requireNonNull(coldReads).tasks();
     }
 
     BacklogReads backlogReads() {
-        return new BacklogReads(Objects.requireNonNull(backlogReads), pace, readCache);
+        return new BacklogReads(Objects.requireNonNull(backlogReads).tasks(), pace, readCache);
     }
 
     BackgroundPace pace() {
@@ -150,8 +164,8 @@ final class ThreadsStep implements NodeStep {
     }
 
     /** Returns the pool that runs unary calls and encodes their responses. */
-    ExecutorService calls() {
-        return Objects.requireNonNull(calls);
+    Executor calls() {
+        return Objects.requireNonNull(calls).tasks();
     }
 
     /** Returns the pool for the voters' liveness notes. It is separate because it waits for the Raft directory's disk, which may hang. */
@@ -181,14 +195,14 @@ final class ThreadsStep implements NodeStep {
     public void stop() throws InterruptedException {
         timer().shutdownNow();
         timer().awaitTermination(TIMER_STOP_SECONDS, TimeUnit.SECONDS);
-        ThreadPools.stop("call", calls());
+        ThreadPools.stop("call", Objects.requireNonNull(calls).threads());
         ThreadPools.stop("codec", Objects.requireNonNull(codecs));
         ThreadPools.stop("voter-note", voterNotes());
         control().close();
         network().close();
         loops().close();
-        ThreadPools.stop("cold-read", coldReads());
-        ThreadPools.stop("backlog-read", Objects.requireNonNull(backlogReads));
+        ThreadPools.stop("cold-read", Objects.requireNonNull(coldReads).threads());
+        ThreadPools.stop("backlog-read", Objects.requireNonNull(backlogReads).threads());
         readCache.close();
     }
 }

@@ -8,6 +8,7 @@ import io.varve.metadata.progress.LocalWaits;
 import io.varve.metadata.progress.Wait;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -31,15 +32,17 @@ public final class ThreadWatch {
 
     private abstract static class Watched {
         private final boolean isPooled;
+        private final long graceNanos;
         private boolean wasBusy;
         private long lastFinished;
         private long sampledNanos;
         private long cpuNanos;
-        private long delayNanos;
+        private long idleNanos;
         private long waitNanos;
 
-        Watched(boolean isPooled) {
+        Watched(boolean isPooled, Duration grace) {
             this.isPooled = isPooled;
+            this.graceNanos = grace.toNanos();
         }
 
         /** Returns the thread if it has unfinished work. */
@@ -63,14 +66,18 @@ public final class ThreadWatch {
             cpuNanos += usedNanos;
             // One task of a pool may run for as long as batches arrive.
             if (!continues || (isPooled && usedNanos > 0)) {
-                delayNanos = 0;
+                idleNanos = 0;
                 waitNanos = 0;
+                return LocalWaits.NONE;
+            }
+            idleNanos += elapsedNanos;
+            long delayNanos = idleNanos - graceNanos;
+            if (delayNanos <= 0) {
                 return LocalWaits.NONE;
             }
             // A large flush is slow. The disk probe detects whether the whole disk hangs.
             boolean works = isPooled ? isInSystemCall(thread) : usedNanos > elapsedNanos / IDLE_DIVISOR;
-            delayNanos += elapsedNanos;
-            waitNanos += works ? elapsedNanos / BUSY_DIVISOR : elapsedNanos;
+            waitNanos += Math.min(elapsedNanos, delayNanos) / (works ? BUSY_DIVISOR : 1);
             return new LocalWaits(List.of(new Wait(Cause.THREAD, "thread " + thread.getName(), waitNanos)), delayNanos);
         }
 
@@ -88,7 +95,7 @@ public final class ThreadWatch {
         private long probes;
 
         Probed(Executor executor) {
-            super(false);
+            super(false, Duration.ZERO);
             this.executor = executor;
         }
 
@@ -129,8 +136,8 @@ public final class ThreadWatch {
         private final Thread thread = Thread.currentThread();
         private final AtomicLong steps = new AtomicLong();
 
-        Pooled() {
-            super(true);
+        Pooled(Duration grace) {
+            super(true, grace);
         }
 
         @Override
@@ -161,9 +168,14 @@ public final class ThreadWatch {
 
     /** Returns an executor whose tasks are watched while they run on this pool. Any use of the processor counts as progress. */
     public Executor watchPool(Executor pool) {
+        return watchPool(pool, Duration.ZERO);
+    }
+
+    /** @param grace how long a task may make no progress before its wait begins */
+    public Executor watchPool(Executor pool, Duration grace) {
         ThreadLocal<Pooled> own = ThreadLocal.withInitial(() -> {
             watched.removeIf(one -> one instanceof Pooled other && !other.thread.isAlive());
-            var pooled = new Pooled();
+            var pooled = new Pooled(grace);
             watched.add(pooled);
             return pooled;
         });
@@ -180,7 +192,7 @@ public final class ThreadWatch {
 
     /** Watches a thread that accepts no probes. Neither argument may block. */
     public void watch(Supplier<Optional<Thread>> busy, LongSupplier position) {
-        watched.add(new Watched(false) {
+        watched.add(new Watched(false, Duration.ZERO) {
             @Override
             @Nullable
             Thread busyThread() {

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.varve.loop.Loop;
 import io.varve.metadata.progress.LocalWaits;
 import io.varve.metadata.progress.Wait;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -56,6 +57,37 @@ class ThreadWatchTest {
             sampleAfter(0);
             assertThat(sampleAfter(60 * SECOND)).isEqualTo(LocalWaits.NONE);
         });
+    }
+
+    @Test
+    void shouldCountOnlyTheTimeAfterAPoolsGrace() {
+        var started = new CompletableFuture<Thread>();
+        watch.watchPool(task -> new Thread(task, "call-1").start(), Duration.ofSeconds(30))
+                .execute(() -> {
+                    started.complete(Thread.currentThread());
+                    release.join();
+                });
+        try {
+            // Each attempt begins with the thread's last use of the processor.
+            await().until(() -> started.join().getState() == Thread.State.WAITING);
+            await().untilAsserted(() -> {
+                sampleAfter(0);
+                assertThat(sampleAfter(29 * SECOND)).isEqualTo(LocalWaits.NONE);
+                LocalWaits waits = sampleAfter(3 * SECOND);
+                assertThat(waits.waits()).extracting(Wait::nanos).containsExactly(2 * SECOND);
+                assertThat(waits.delayNanos()).isEqualTo(2 * SECOND);
+            });
+        } finally {
+            release.complete(null);
+        }
+    }
+
+    @Test
+    void shouldNotReportAPoolThatIsAlwaysBusyButFinishesItsTasks() {
+        Executor pool = watch.watchPool(Runnable::run, Duration.ofSeconds(30));
+        for (int i = 0; i < 100; i++) {
+            pool.execute(() -> assertThat(sampleAfter(60 * SECOND)).isEqualTo(LocalWaits.NONE));
+        }
     }
 
     @Test
