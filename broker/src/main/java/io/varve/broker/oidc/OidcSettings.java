@@ -45,15 +45,17 @@ public record OidcSettings(
      * @param allowsClientIdAsAudience whether the claim {@code client_id} stands in for a missing {@code aud}
      * @param backchannel the scheme, host and port at which the node reaches the provider; empty for those of the issuer
      * @param consoleScopes separated by spaces
+     * @param requiresGroups whether a token without the groups claim is refused
      */
     public record Dialect(
             String nameClaim,
             boolean allowsUntyped,
             boolean allowsClientIdAsAudience,
             String backchannel,
-            String consoleScopes) {
+            String consoleScopes,
+            boolean requiresGroups) {
         public static final Dialect DEFAULT =
-                new Dialect("preferred_username,email,name", false, false, "", "openid profile email");
+                new Dialect("preferred_username,email,name", false, false, "", "openid profile email", false);
     }
 
     /** With the default dialect. */

@@ -260,6 +260,11 @@ final class ParsedToken {
     /** A claim of another form is refused, because a client without its groups would escape their denials. */
     private Set<String> groups() {
         Object value = settings.groupsClaim().isEmpty() ? null : claim(settings.groupsClaim());
+        if (value == null && settings.dialect().requiresGroups()) {
+            throw invalid("the token lacks the claim " + settings.groupsClaim()
+                    + ", which oidc.require.groups.claim demands: request the scope that adds it, or let the provider"
+                    + " always send it");
+        }
         if (value == null) {
             return Set.of();
         }

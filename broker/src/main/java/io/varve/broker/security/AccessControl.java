@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.security;
 
+import io.varve.broker.oidc.OidcSettings;
 import io.varve.broker.quota.Quotas;
 import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.access.AclEntry;
@@ -93,6 +94,14 @@ public final class AccessControl {
                         + acl.principal() + " apply: let the provider send only the groups that are assigned to this"
                         + " application, or remove the denials of roles that have groups as members")
                 .orElse("");
+    }
+
+    /** Returns whether a token can escape an enforced denial by lacking the groups claim. */
+    public boolean hasEscapableDenials(OidcSettings settings) {
+        return !settings.groupsClaim().isEmpty()
+                && !settings.dialect().requiresGroups()
+                && isEnforcing()
+                && rules().groupDenial().isPresent();
     }
 
     public DenialLog denials() {

@@ -36,14 +36,15 @@ class ProviderDialectsTest {
 
     ProviderDialectsTest() throws IOException {}
 
-    /** @param words any of untyped, client, nameless and backchannel */
+    /** @param words any of untyped, client, nameless, backchannel and groups */
     private static Dialect dialect(String words, String backchannel) {
         return new Dialect(
                 words.contains("nameless") ? "" : Dialect.DEFAULT.nameClaim(),
                 words.contains("untyped"),
                 words.contains("client"),
                 words.contains("backchannel") ? backchannel : "",
-                Dialect.DEFAULT.consoleScopes());
+                Dialect.DEFAULT.consoleScopes(),
+                words.contains("groups"));
     }
 
     private OidcSettings withClaims(String subject, String groups) {
@@ -181,6 +182,20 @@ class ProviderDialectsTest {
             """)
     void shouldNoticeThatGroupsWereLeftOut(boolean omits, String claim, String json) throws ParseException {
         assertThat(access(withClaims("sub", claim), json).omitsGroups()).isEqualTo(omits);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"\"group\":[\"staff\"]", "\"groups\":null"})
+    void shouldRefuseATokenWithoutTheGroupsClaimOnlyIfItIsRequired(String json) throws ParseException {
+        OidcSettings strict = issuer.settings(dialect("groups", ""));
+        String ofConsole =
+                json + ",\"nonce\":\"n\",\"azp\":\"%1$s\",\"aud\":\"%1$s\"".formatted(strict.consoleClientId());
+
+        assertThat(access(issuer.settings(), json).groups()).isEmpty();
+        assertThatThrownBy(() -> access(strict, json)).hasMessageContaining("lacks the claim groups");
+        assertThatThrownBy(() -> parsed(strict, ofConsole).asIdToken("n", false, 0))
+                .hasMessageContaining("lacks the claim groups");
+        assertThat(access(strict, "\"groups\":[]").groups()).isEmpty();
     }
 
     @ParameterizedTest

@@ -10,6 +10,7 @@ import io.varve.broker.fixture.TestImage;
 import io.varve.broker.fixture.TestIssuer;
 import io.varve.broker.fixture.TestSecurity;
 import io.varve.broker.oidc.OidcProvider;
+import io.varve.broker.oidc.OidcSettings;
 import io.varve.broker.oidc.VerifiedToken;
 import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.access.AclEntry;
@@ -149,6 +150,24 @@ class SingleSignOnTest {
 
         image.plus(new AccessModeRecord(AccessMode.OBSERVE, Secrets.draw()));
         assertThat(withClaim("hasgroups", true).join().seesTopic("pay")).isTrue();
+    }
+
+    @Test
+    void shouldReportThatADenialCanBeEscapedUntilTheGroupsClaimIsRequired() {
+        security.enforce().allow("*", Operation.OPERATION_ALL, Resource.RESOURCE_TOPIC, "*");
+        role("readers", "Group:staff", Resource.RESOURCE_TOPIC, "logs", true);
+        assertThat(security.control.hasEscapableDenials(issuer.settings())).isFalse();
+
+        role("guests", "Group:contractors", Resource.RESOURCE_TOPIC, "pay", false);
+        assertThat(byHeader("Bearer " + issuer.sign(issuer.header(), issuer.claims("alice")), true)
+                        .join()
+                        .seesTopic("pay"))
+                .isTrue();
+        assertThat(security.control.hasEscapableDenials(issuer.settings())).isTrue();
+
+        var required = new OidcSettings.Dialect("", false, false, "", "openid", true);
+        assertThat(security.control.hasEscapableDenials(issuer.settings(required)))
+                .isFalse();
     }
 
     @Test

@@ -60,6 +60,11 @@ final class OidcKeys {
             "the name of a claim, or empty",
             "The claim that lists a token's groups, which roles can have as members. Dots select a nested claim, as in"
                     + " realm_access.roles. If it is empty, groups are ignored.");
+    private static final SettingKey<Boolean> REQUIRE_GROUPS = SettingKey.flag(
+            "oidc.require.groups.claim",
+            false,
+            "Whether a token without the claim oidc.groups.claim is refused. Otherwise it has no groups, and escapes the"
+                    + " denies of their roles. An empty list is accepted.");
     private static final SettingKey<String> PREFIX = text(
             "oidc.principal.prefix",
             OidcKeys::prefix,
@@ -103,6 +108,7 @@ final class OidcKeys {
             SUBJECT_CLAIM,
             NAME_CLAIM,
             GROUPS_CLAIM,
+            REQUIRE_GROUPS,
             PREFIX,
             CA_FILE,
             BACKCHANNEL,
@@ -131,7 +137,8 @@ final class OidcKeys {
                 values.take(UNTYPED),
                 values.take(CLIENT_AS_AUDIENCE),
                 values.take(BACKCHANNEL),
-                values.take(CONSOLE_SCOPES));
+                values.take(CONSOLE_SCOPES),
+                values.take(REQUIRE_GROUPS));
 
         RawSetting givenIssuer = values.takeRaw(ISSUER.name());
         boolean hasIssuer = givenIssuer != null && !givenIssuer.text().isBlank();
@@ -143,6 +150,9 @@ final class OidcKeys {
         }
         if (secretFile != null && client.isEmpty()) {
             values.problem("oidc.console.client.id must be set with oidc.console.client.secret.file");
+        }
+        if (dialect.requiresGroups() && groupsClaim.isEmpty()) {
+            values.problem("oidc.groups.claim must name a claim while oidc.require.groups.claim is set");
         }
         if (dialect.allowsUntyped() && audiences.contains(client)) {
             values.problem("oidc.audience must not contain the console's client " + client

@@ -45,10 +45,10 @@ class OidcKeysTest {
     void shouldReadTheSettingsForParticularProviders() throws ConfigException {
         assertThat(oidc("{issuer: 'https://i', audience: a, name.claim: upn, allow.untyped.tokens: true,"
                                 + " allow.client.id.as.audience: true, backchannel.url: 'https://keycloak:8443/',"
-                                + " console.scopes: 'openid, groups  offline_access'}")
+                                + " console.scopes: 'openid, groups  offline_access', require.groups.claim: true}")
                         .dialect())
                 .isEqualTo(new OidcSettings.Dialect(
-                        "upn", true, true, "https://keycloak:8443", "openid groups offline_access"));
+                        "upn", true, true, "https://keycloak:8443", "openid groups offline_access", true));
     }
 
     @ParameterizedTest
@@ -64,6 +64,7 @@ class OidcKeysTest {
             audience: a, issuer: 'https://i', group.claim: g                        | did you mean oidc.groups.claim
             audience: a, issuer: 'https://i', backchannel.url: 'http://keycloak'    | must be an https URL
             audience: a, issuer: 'https://i', backchannel.url: 'https://k/realms/a' | without a path
+            audience: a, issuer: 'https://i', groups.claim: '', require.groups.claim: on | must name a claim
             audience: a, issuer: 'https://i', console.scopes: profile               | must include openid
             audience: a, issuer: 'https://i', console.client.id: a, allow.untyped.tokens: on | a client of its own
             """)

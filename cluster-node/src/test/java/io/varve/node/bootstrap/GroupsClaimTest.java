@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.bootstrap;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
+import io.varve.broker.fixture.TestIssuer;
+import io.varve.broker.security.OwnerFile;
+import io.varve.proto.v1.AccessMode;
+import io.varve.proto.v1.AccessRule;
+import io.varve.proto.v1.ChangeRoleMembersRequest;
+import io.varve.proto.v1.ChangeRulesRequest;
+import io.varve.proto.v1.ClusterProblem;
+import io.varve.proto.v1.DescribeClusterRequest;
+import io.varve.proto.v1.Operation;
+import io.varve.proto.v1.Resource;
+import io.varve.proto.v1.RoleServiceGrpc;
+import io.varve.proto.v1.SecurityServiceGrpc;
+import io.varve.proto.v1.SetAccessModeRequest;
+import io.varve.proto.v1.WhoAmIRequest;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Properties;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("slow")
+@Timeout(120)
+class GroupsClaimTest {
+    private static final String NOTICE = "OIDC_GROUPS_OPTIONAL";
+
+    @Test
+    void shouldShowANoticeUntilTheNodeRequiresTheClaim(@TempDir Path directory) throws Exception {
+        try (TestIssuer issuer = new TestIssuer()) {
+            String oidc = "oidc: {issuer: '" + issuer.url() + "', audience: varve, require.groups.claim: %s}";
+            try (TestNode node = TestNode.start(directory, oidc.formatted(false))) {
+                denyAGroup(node, directory);
+
+                whoAmI(node, issuer.sign(issuer.header(), issuer.claims("alice")));
+                await().until(() -> notices(node).contains(NOTICE));
+            }
+            try (TestNode node = TestNode.startFormatted(List.of(TestNode.config(directory, oidc.formatted(true))))
+                    .get(0)) {
+                whoAmI(node, issuer.accessToken("bob"));
+
+                assertThatThrownBy(() -> whoAmI(node, issuer.sign(issuer.header(), issuer.claims("alice"))))
+                        .hasMessageContainingAll("UNAUTHENTICATED", "lacks the claim groups");
+                assertThat(notices(node)).doesNotContain(NOTICE);
+            }
+        }
+    }
+
+    private static void denyAGroup(TestNode node, Path directory) throws IOException {
+        RoleServiceGrpc.newBlockingStub(node.channel())
+                .changeRoleMembers(ChangeRoleMembersRequest.newBuilder()
+                        .setName("guests")
+                        .addAdded("Group:contractors")
+                        .build());
+        var all = AccessRule.newBuilder()
+                .setHost("*")
+                .setOperation(Operation.OPERATION_ALL)
+                .setName("*");
+        Properties owner = new Properties();
+        owner.load(new StringReader(Files.readString(directory.resolve(OwnerFile.NAME))));
+        var security = security(node, "Varve-Owner " + owner.getProperty("token"));
+        security.changeRules(ChangeRulesRequest.newBuilder()
+                .addAdded(all.clone().setPrincipal("Role:guests").setResource(Resource.RESOURCE_TOPIC))
+                .addAdded(all.clone()
+                        .setPrincipal("User:ANONYMOUS")
+                        .setResource(Resource.RESOURCE_CLUSTER)
+                        .setAllows(true))
+                .build());
+        security.setAccessMode(SetAccessModeRequest.newBuilder()
+                .setMode(AccessMode.ACCESS_MODE_ENFORCE)
+                .build());
+    }
+
+    private static List<String> notices(TestNode node) {
+        return node.cluster().describeCluster(DescribeClusterRequest.getDefaultInstance()).getNoticesList().stream()
+                .map(ClusterProblem::getReason)
+                .toList();
+    }
+
+    private static void whoAmI(TestNode node, String token) {
+        security(node, "Bearer " + token).whoAmI(WhoAmIRequest.getDefaultInstance());
+    }
+
+    private static SecurityServiceGrpc.SecurityServiceBlockingStub security(TestNode node, String authorization) {
+        Metadata headers = new Metadata();
+        headers.put(Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), authorization);
+        return SecurityServiceGrpc.newBlockingStub(node.channel())
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
+    }
+}
