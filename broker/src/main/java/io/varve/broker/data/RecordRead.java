@@ -208,7 +208,7 @@ final class RecordRead implements ReadHandle.Listener {
             long batchEnd = BatchHeader.nextOffset(bytes, at);
             BatchReader records = VisibleBatches.isAborted(aborted, bytes, at)
                     ? null
-                    : BatchReader.of(bytes.slice(at, size), StoredRecords.DECOMPRESSED_MAX); // T16
+                    : BatchReader.inParts(bytes.slice(at, size), StoredRecords.DECOMPRESSED_MAX, offset); // T16
             try {
                 while (records != null && records.hasNext()) {
                     LogRecord record = records.next();

@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
 
 /** Converts records for the unary calls, whose clients have no batch decoder. */
 public final class StoredRecords {
-    /** The most that a batch may occupy after decompression. */
+    /** The most that a reader holds of a decompressed batch at a time. */
     public static final int DECOMPRESSED_MAX = 64 << 20;
 
     private StoredRecords() {}

@@ -45,7 +45,7 @@ public record BatchCheck(Kind kind, String detail) {
     /** A record's length, attributes, two deltas, key length, value length and header count take a byte each. */
     private static final int RECORD_BYTES_MIN = 7;
 
-    /** The most that a reader on a node holds of one batch. It is enough for more than 9 million records. */
+    /** The most that a reader holds of one batch at a time. It is enough for more than 9 million records. */
     private static final long READABLE_BYTES = 64 << 20;
 
     /** Above {@link #READABLE_BYTES}, a batch may declare 18 records for each of its bytes. The formats alone would allow billions in 1 MiB. */

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The records of a run of whole batches, in order. Each batch is checked with its CRC before its first record is given out; a compressed batch is
- * decompressed at once, into at most {@code maxDecompressedBytes}, whatever sizes it declares.
+ * decompressed into at most {@code maxDecompressedBytes}, whatever sizes it declares: at once, or {@linkplain #inParts in parts}.
  *
  * <p>{@link #hasNext} and {@link #next} throw {@link InvalidBatchException} at a bad batch; records of earlier batches stay valid. The buffer's position
  * and limit are not moved, but it must not be read with relative calls by another thread meanwhile. Confined to one thread.
@@ -17,9 +17,10 @@ public final class BatchReader implements Iterator<LogRecord> {
     private final ByteBuffer bytes;
     private final int maxDecompressedBytes;
     private final boolean withControl;
+    private final boolean isInParts;
     private final int end;
 
-    // Invariant: nextBatchAt is the start of the batch after the open one, or of the first
+    // Invariant: nextBatchAt is the start of the batch that has the next part
     private int nextBatchAt;
     private long nextOffset;
 
@@ -28,11 +29,13 @@ public final class BatchReader implements Iterator<LogRecord> {
     private int recordsLeft;
     private int openAt;
     private int minOffsetDelta;
+    private long partEndOffset;
 
-    private BatchReader(ByteBuffer run, int maxDecompressedBytes, boolean withControl) {
+    private BatchReader(ByteBuffer run, int maxDecompressedBytes, boolean withControl, boolean isInParts) {
         this.bytes = run.duplicate();
         this.maxDecompressedBytes = maxDecompressedBytes;
         this.withControl = withControl;
+        this.isInParts = isInParts;
         this.nextBatchAt = run.position();
         this.end = run.limit();
         this.nextOffset = run.remaining() < Long.BYTES ? 0 : BatchHeader.baseOffset(run, run.position());
@@ -40,12 +43,23 @@ public final class BatchReader implements Iterator<LogRecord> {
 
     /** What an application sees: control batches are skipped. Reads from position to limit. */
     public static BatchReader of(ByteBuffer run, int maxDecompressedBytes) {
-        return new BatchReader(run, maxDecompressedBytes, false);
+        return new BatchReader(run, maxDecompressedBytes, false, false);
+    }
+
+    /**
+     * Like {@link #of}, but the limit applies to each {@link BatchPart}, so only a single record can exceed it.
+     *
+     * @param fromOffset records before it may be left out
+     */
+    public static BatchReader inParts(ByteBuffer run, int maxDecompressedBytes, long fromOffset) {
+        BatchReader reader = new BatchReader(run, maxDecompressedBytes, false, true);
+        reader.partEndOffset = fromOffset;
+        return reader;
     }
 
     /** Everything, for tools and coordinators; {@link #isControl} tells which records are the cluster's. */
     public static BatchReader withControl(ByteBuffer run, int maxDecompressedBytes) {
-        return new BatchReader(run, maxDecompressedBytes, true);
+        return new BatchReader(run, maxDecompressedBytes, true, false);
     }
 
     @Override
@@ -123,13 +137,32 @@ public final class BatchReader implements Iterator<LogRecord> {
         int count = BatchHeader.recordCount(bytes, at);
         if (count == 0 || (BatchHeader.isControl(bytes, at) && !withControl)) {
             nextOffset = BatchHeader.nextOffset(bytes, at);
+        } else if (isInParts) {
+            openPart(at);
+            batchEnd = partEndOffset < BatchHeader.nextOffset(bytes, at) ? at : batchEnd;
         } else {
-            cursor = RecordCursor.of(bytes, at, maxDecompressedBytes);
-            openAt = at;
-            recordsLeft = count;
-            minOffsetDelta = 0;
+            open(at, RecordCursor.of(bytes, at, maxDecompressedBytes), count, BatchHeader.nextOffset(bytes, at));
         }
         nextBatchAt = batchEnd;
+    }
+
+    private void openPart(int at) {
+        BatchPart part = BatchPart.of(bytes, at, partEndOffset, maxDecompressedBytes);
+        if (part.isTooLarge()) {
+            throw ByteSink.tooLarge(maxDecompressedBytes);
+        }
+        open(at, part.cursor(), part.count(), part.endOffset());
+        if (recordsLeft == 0) { // Compaction has removed the remaining records.
+            nextOffset = partEndOffset;
+        }
+    }
+
+    private void open(int at, RecordCursor records, int count, long endOffset) {
+        cursor = records;
+        openAt = at;
+        recordsLeft = count;
+        minOffsetDelta = 0;
+        partEndOffset = endOffset;
     }
 
     private void closeBatch(RecordCursor open) {
@@ -139,7 +172,7 @@ public final class BatchReader implements Iterator<LogRecord> {
                     "the batch has extra bytes after the last of its " + BatchHeader.recordCount(bytes, openAt)
                             + " records");
         }
-        nextOffset = BatchHeader.nextOffset(bytes, openAt);
+        nextOffset = partEndOffset;
         cursor = null;
     }
 }

@@ -37,7 +37,7 @@ public final class KeyCursor {
     private int headerValueAt;
     private int headerValueLength;
 
-    private KeyCursor(ByteBuffer batch, int at, ByteBuffer records, int from, int end) {
+    KeyCursor(ByteBuffer batch, int at, ByteBuffer records, int from, int end, int count) {
         this.records = records;
         this.end = end;
         this.nextAt = from;
@@ -47,7 +47,7 @@ public final class KeyCursor {
                 ? (Long) BatchHeader.maxTimestamp(batch, at)
                 : null;
         lastOffsetDelta = BatchHeader.lastOffsetDelta(batch, at);
-        count = BatchHeader.recordCount(batch, at);
+        this.count = count;
     }
 
     /**
@@ -59,11 +59,12 @@ public final class KeyCursor {
         BatchCodec codec = BatchHeader.codec(batch, at);
         int from = at + BatchHeader.SIZE_BYTES;
         int length = BatchHeader.sizeInBytes(batch, at) - BatchHeader.SIZE_BYTES;
+        int count = BatchHeader.recordCount(batch, at);
         if (codec == null || codec == BatchCodec.NONE || length == 0) {
-            return new KeyCursor(batch, at, batch, from, from + length);
+            return new KeyCursor(batch, at, batch, from, from + length, count);
         }
         ByteBuffer records = Compression.decompress(codec, batch, from, length, maxDecompressedBytes);
-        return new KeyCursor(batch, at, records, 0, records.limit());
+        return new KeyCursor(batch, at, records, 0, records.limit(), count);
     }
 
     /**

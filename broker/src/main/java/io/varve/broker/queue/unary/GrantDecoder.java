@@ -67,7 +67,10 @@ final class GrantDecoder {
 
     /** Removes the records that it adds from {@code wanted}. */
     private void decode(AcquiredRecords acquired, ByteBuffer batch, SortedMap<Long, Integer> wanted) {
-        BatchReader records = BatchReader.of(batch, StoredRecords.DECOMPRESSED_MAX);
+        if (wanted.isEmpty()) {
+            return;
+        }
+        BatchReader records = BatchReader.inParts(batch, StoredRecords.DECOMPRESSED_MAX, wanted.firstKey());
         while (!wanted.isEmpty() && records.hasNext()) {
             LogRecord record = records.next();
             Integer deliveryCount = wanted.get(record.offset());

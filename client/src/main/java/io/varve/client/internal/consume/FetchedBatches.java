@@ -77,8 +77,8 @@ final class FetchedBatches {
             int size = BatchHeader.sizeInBytes(bytes, nextAt);
             openAt = nextAt;
             nextAt += size;
-            reader = BatchReader.of(
-                    bytes.duplicate().position(openAt).limit(openAt + size), Connections.MAX_BATCH_BYTES);
+            reader = BatchReader.inParts(
+                    bytes.duplicate().position(openAt).limit(openAt + size), Connections.MAX_BATCH_BYTES, 0);
             if (!reader.hasNext()) { // hasNext has validated the batch.
                 hadAbortMarker |= isAbortMarker(openAt);
             }

@@ -115,7 +115,8 @@ final class GrantedBatches {
                 break;
             }
             try {
-                BatchReader reader = BatchReader.of(bytes.slice(at, size), Connections.MAX_BATCH_BYTES);
+                BatchReader reader =
+                        BatchReader.inParts(bytes.slice(at, size), Connections.MAX_BATCH_BYTES, offsets[next]);
                 while (next < offsets.length && reader.hasNext()) {
                     LogRecord record = reader.next();
                     while (next < offsets.length && offsets[next] <= record.offset()) {

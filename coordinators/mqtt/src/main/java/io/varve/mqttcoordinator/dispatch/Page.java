@@ -8,6 +8,7 @@ import io.varve.proto.coordinator.v1.LogPosition;
 import io.varve.proto.coordinator.v1.LoggedMessage;
 import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
+import io.varve.record.BatchPart;
 import io.varve.record.InvalidBatchException;
 import io.varve.record.KeyCursor;
 import java.nio.ByteBuffer;
@@ -69,7 +70,7 @@ public final class Page {
         }
     }
 
-    /** A batch that is skipped as a whole. */
+    /** A batch that is skipped. If it has several parts, those before the fault are delivered. */
     record Unreadable(long firstOffset, long lastOffset, int records, String why) {}
 
     final long startOffset;
@@ -151,7 +152,9 @@ public final class Page {
 
     /** Returns false if the page is full. */
     private boolean parseBatch(ByteBuffer batches, int at, Consumer<KeyCursor> each) {
-        KeyCursor record = KeyCursor.of(batches, at, expandedBytesMax).checked();
+        BatchPart part = BatchPart.of(batches, at, startOffset, expandedBytesMax);
+        KeyCursor record = part.keys().checked();
+        invalid += part.isTooLarge() ? 1 : 0;
         bytes += OBJECT_BYTES
                 + (BatchHeader.codec(batches, at) == BatchCodec.NONE
                         ? 0
@@ -167,6 +170,10 @@ public final class Page {
             if (record.offset() >= startOffset) {
                 each.accept(record);
             }
+        }
+        if (part.endOffset() < BatchHeader.nextOffset(batches, at)) {
+            endOffset = part.endOffset();
+            return false;
         }
         return true;
     }

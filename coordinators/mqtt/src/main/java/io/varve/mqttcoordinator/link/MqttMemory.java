@@ -13,7 +13,7 @@ public final class MqttMemory {
     /** The answer to one fetch must fit into a cache. */
     public static final long CACHE_BYTES_MIN = 4 << 20;
 
-    /** Every node reads a batch that expands to this size. */
+    /** Every node holds this much of a decompressed batch at a time. */
     public static final int EXPANDED_BYTES_MIN = 16 << 20;
 
     private static final int EXPANDED_BYTES_MAX = 64 << 20;
@@ -57,7 +57,7 @@ public final class MqttMemory {
         return Math.min(limits.cacheBytes(), Math.max(CACHE_BYTES_MIN, freeBytes / 4));
     }
 
-    /** Returns what one batch may expand to. It ignores the free memory, so that all subscribers receive the same records. */
+    /** Returns the limit for one part of a decompressed batch. It ignores the free memory, so that all subscribers receive the same records. */
     public int expandedBatchBytes() {
         return (int) Math.max(EXPANDED_BYTES_MIN, Math.min(EXPANDED_BYTES_MAX, pool.limitBytes() / 16));
     }

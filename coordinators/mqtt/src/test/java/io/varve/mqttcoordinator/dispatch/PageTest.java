@@ -75,11 +75,38 @@ class PageTest {
     }
 
     @Test
-    void shouldExpandALargeBatchIfTheNodeHasTheMemory() {
+    void shouldReadABatchThatExpandsBeyondTheNodesLimitInSeveralPages() {
         append(20, "a", 1_000_000, List.of());
+        append(1, "a", 1, List.of());
 
+        Page first = parse(0, 176);
+        Page second = parse(first.endOffset, 176);
+
+        assertThat(first.items).hasSize(16);
+        assertThat(first.unreadable).isEmpty();
+        assertThat(second.items).map(item -> item.offset).startsWith(16L, 17L, 18L, 19L);
+        assertThat(second.items
+                        .get(0)
+                        .message(LogPosition.getDefaultInstance())
+                        .getMessage()
+                        .getPayload())
+                .hasSize(1_000_000);
         assertThat(parse(0, 736).items).hasSize(20);
-        assertThat(parse(0, 176).unreadable).hasSize(1);
+    }
+
+    @Test
+    void shouldDropOnlyTheRecordThatExceedsTheNodesLimit() {
+        BatchBuilder batch = new BatchBuilder(BatchCodec.LZ4, 32 << 20);
+        batch.tryAppend(7, "a".getBytes(UTF_8), new byte[17 << 20], List.of());
+        batch.tryAppend(7, "a".getBytes(UTF_8), new byte[1], List.of());
+        log.put(batch.build());
+        endOffset = 2;
+
+        Page first = parse(0);
+
+        assertThat(first.invalid).isOne();
+        assertThat(first.endOffset).isOne();
+        assertThat(parse(1).items).map(item -> item.offset).containsExactly(1L);
     }
 
     @Test

@@ -5,6 +5,7 @@ import io.varve.queue.core.BatchContents;
 import io.varve.queue.core.QueueSettings;
 import io.varve.record.BatchCheck;
 import io.varve.record.BatchHeader;
+import io.varve.record.BatchPart;
 import io.varve.record.BatchTimes;
 import io.varve.record.CodecMissingException;
 import io.varve.record.InvalidBatchException;
@@ -12,6 +13,7 @@ import io.varve.record.KeyCursor;
 import io.varve.record.RecordCheck;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
 /**
  * Determines which records of a stored batch a queue delivers. It allocates nothing per record, and does not know which transactions were aborted.
@@ -21,7 +23,7 @@ public final class BatchScanner {
     /** The header with a record's due time, in milliseconds since the Unix epoch, as text (Q14). */
     public static final String DELIVER_AT_HEADER = "varve.deliver.at";
 
-    /** A batch whose records are larger is unreadable. Compaction has the same limit. */
+    /** A scan holds this much of a batch at a time, so a batch with a larger record is unreadable. */
     public static final int MAX_DECOMPRESSED_BYTES = 64 << 20;
 
     /** A batch with more records is unreadable. This bounds the result of a scan at 20 MiB. */
@@ -95,24 +97,52 @@ public final class BatchScanner {
     }
 
     private static BatchContents scan(ByteBuffer batch, int at, QueueSettings.Mode mode) {
-        KeyCursor records = KeyCursor.of(batch, at, MAX_DECOMPRESSED_BYTES).checked();
-        int count = records.recordCount();
-        long baseOffset = BatchHeader.baseOffset(batch, at);
-        int[] offsetDeltas = new int[count];
-        long[] keyHashes = new long[count];
-        long[] dueMillis = new long[count];
-        boolean isPlain = !hasGaps(batch, at);
-        for (int i = 0; records.next(); i++) {
-            offsetDeltas[i] = (int) (records.offset() - baseOffset);
-            if (mode.isOrdered() && records.keyLength() != KeyCursor.NO_KEY) { // Q15
-                keyHashes[i] = hash(records.memory(), records.keyAt(), records.keyLength());
-            }
-            if (mode.hasDelays() && records.findHeader(DELIVER_AT)) { // Q14
-                dueMillis[i] = parseMillis(records.memory(), records.headerValueAt(), records.headerValueLength());
-            }
-            isPlain &= keyHashes[i] == 0 && dueMillis[i] == 0;
+        Scan scan = new Scan(BatchHeader.baseOffset(batch, at), mode);
+        BatchPart.read(batch, at, 0, MAX_DECOMPRESSED_BYTES, scan::add);
+        if (scan.hasTooLargeRecord) {
+            return BatchContents.Whole.UNREADABLE; // Without its key and due time, Q14 and Q15 cannot be kept.
         }
-        return isPlain ? BatchContents.Whole.ALL : new BatchContents.Scanned(offsetDeltas, keyHashes, dueMillis);
+        return scan.isPlain && !hasGaps(batch, at)
+                ? BatchContents.Whole.ALL
+                : new BatchContents.Scanned(scan.offsetDeltas, scan.keyHashes, scan.dueMillis);
+    }
+
+    /** What the parts of one batch have shown so far. */
+    private static final class Scan {
+        private final long baseOffset;
+        private final QueueSettings.Mode mode;
+        private int[] offsetDeltas = {};
+        private long[] keyHashes = {};
+        private long[] dueMillis = {};
+        private boolean isPlain = true;
+        private boolean hasTooLargeRecord;
+
+        Scan(long baseOffset, QueueSettings.Mode mode) {
+            this.baseOffset = baseOffset;
+            this.mode = mode;
+        }
+
+        /** Returns whether the scan continues. */
+        boolean add(BatchPart part) {
+            KeyCursor records = part.keys().checked();
+            int first = offsetDeltas.length;
+            int count = first + records.recordCount();
+            offsetDeltas = Arrays.copyOf(offsetDeltas, count);
+            keyHashes = Arrays.copyOf(keyHashes, count);
+            dueMillis = Arrays.copyOf(dueMillis, count);
+            for (int i = first; records.next(); i++) {
+                offsetDeltas[i] = (int) (records.offset() - baseOffset);
+                if (mode.isOrdered() && records.keyLength() != KeyCursor.NO_KEY) { // Q15
+                    keyHashes[i] = hash(records.memory(), records.keyAt(), records.keyLength());
+                }
+                if (mode.hasDelays() && records.findHeader(DELIVER_AT)) { // Q14
+                    dueMillis[i] = parseMillis(records.memory(), records.headerValueAt(), records.headerValueLength());
+                }
+                isPlain &= keyHashes[i] == 0 && dueMillis[i] == 0;
+            }
+            hasTooLargeRecord = part.isTooLarge();
+            return !hasTooLargeRecord;
+        }
     }
 
     /** Never 0, which stands for no key. The hash is not stored, and two keys with the same hash merely wait for each other. */

@@ -149,7 +149,25 @@ class BatchScannerTest {
     }
 
     @Test
-    void shouldRefuseToDecompressBeyondTheLimit() {
+    void shouldScanABatchThatExpandsBeyondTheLimit() {
+        BatchBuilder builder = new BatchBuilder(BatchCodec.LZ4, Integer.MAX_VALUE);
+        byte[] noise = new byte[10_000]; // A leader refuses a ratio above 128.
+        new Random(1).nextBytes(noise);
+        for (int i = 0; i < 70; i++) {
+            var due = RecordHeader.of(BatchScanner.DELIVER_AT_HEADER, Integer.toString(i));
+            builder.tryAppend(
+                    1, bytes("key" + i % 2), ByteBuffer.allocate(1 << 20).put(0, noise), List.of(due));
+        }
+
+        Scanned scanned = (Scanned) BatchScanner.contents(builder.build(), 0, BOTH);
+
+        assertThat(scanned.offsetDeltas()).isEqualTo(IntStream.range(0, 70).toArray());
+        assertThat(scanned.dueMillis()).endsWith(68, 69);
+        assertThat(scanned.keyHashes()[69]).isEqualTo(scanned.keyHashes()[1]).isNotZero();
+    }
+
+    @Test
+    void shouldRefuseARecordThatExpandsBeyondTheLimit() {
         BatchBuilder builder = new BatchBuilder(BatchCodec.LZ4, Integer.MAX_VALUE);
         builder.tryAppend(1, bytes("a"), ByteBuffer.allocate(BatchScanner.MAX_DECOMPRESSED_BYTES), List.of());
 
