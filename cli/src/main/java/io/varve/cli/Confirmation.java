@@ -22,7 +22,12 @@ public final class Confirmation {
             throw CommandFailure.usage(
                     plan + " This needs confirmation, but there is no terminal.", "add -y to confirm");
         }
-        console.err().print(plan + " Continue? [y/N] ");
+        return ask(console, plan + " ");
+    }
+
+    /** Asks on the terminal whether to continue. */
+    public static boolean ask(Console console, String preamble) throws IOException {
+        console.err().print(preamble + "Continue? [y/N] ");
         console.err().flush();
         StringBuilder answer = new StringBuilder();
         for (int c = console.in().read(); c != '\n' && c >= 0; c = console.in().read()) {

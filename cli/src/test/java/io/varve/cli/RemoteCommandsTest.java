@@ -141,7 +141,8 @@ class RemoteCommandsTest {
                     .setName("remote.retention.hold")
                     .setValue(Boolean.toString(name.equals("held")));
         }
-        node.respond(topics, configs, topics, configs, AlterTopicConfigsResponse.newBuilder());
+        var altered = AlterTopicConfigsResponse.newBuilder();
+        node.respond(topics, configs, altered, topics, configs, altered, altered);
 
         assertThat(varve("remote", "release").err()).contains("beyond the retention of 1 topic", "add -y");
         assertThat(varve("remote", "release", "-y").exitCode()).isZero();

@@ -10,8 +10,10 @@ import io.varve.proto.v1.AlterClusterConfigsRequest;
 import io.varve.proto.v1.AlterClusterConfigsResponse;
 import io.varve.proto.v1.ChangedConfig;
 import io.varve.proto.v1.ConfigSource;
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -26,8 +28,13 @@ abstract class ConfigChangeCommand extends ReportCommand {
             description = "What to change. With broker, the log level and the throttles are overridden for one node.")
     private Kind kind = Kind.TOPIC;
 
-    @Option(names = "--dry-run", description = "Validate the change without applying it.")
+    @Option(
+            names = "--dry-run",
+            description = "Validate the change without applying it, and count the records that it would delete.")
     private boolean dryRun;
+
+    @Mixin
+    private DeletionQuestion question = new DeletionQuestion();
 
     /** @param label what the command needs after the name */
     Target target(String command, List<String> arguments, String label) {
@@ -39,10 +46,12 @@ abstract class ConfigChangeCommand extends ReportCommand {
     }
 
     /** Makes the change, prints it, and returns the exit code. */
-    int change(Target target, Map<String, String> set, List<String> unset) {
+    int change(Target target, Map<String, String> set, List<String> unset) throws IOException {
         if (kind == Kind.TOPIC) {
-            return new ConfigChangeRequest(List.of(target.name()), set, unset, dryRun)
-                    .make(connect(), output.json(), console());
+            var change = new ConfigChangeRequest(List.of(target.name()), set, unset, dryRun);
+            return question.permits(change, connect(), output.json())
+                    ? change.make(connect(), output.json(), console())
+                    : declined();
         }
         if (set.containsKey(BACKUP) || unset.contains(BACKUP)) {
             needs.superUser();

@@ -16,6 +16,7 @@ import io.varve.proto.v1.TopicConfigResult;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * A request to change topic configs. Immutable.
@@ -47,17 +48,40 @@ public record ConfigChangeRequest(List<String> topics, Map<String, String> set, 
         return set;
     }
 
-    /** Applies the changes, prints them, and returns the exit code. */
-    public int make(AdminCalls calls, boolean json, Console console) {
+    /** Says on standard error what the change deletes, and returns whether that can be more than half of a topic (D2). */
+    public boolean reportDeletions(AdminCalls calls) {
+        if (Stream.concat(set.keySet().stream(), unset.stream()).noneMatch(DeletionEstimate.CONFIGS::contains)) {
+            return false;
+        }
+        boolean isLarge = false;
+        for (TopicConfigResult result : send(calls, true).getResultsList()) {
+            DeletionEstimate estimate = result.hasError()
+                    ? null
+                    : DeletionEstimate.of(calls, result, System.currentTimeMillis())
+                            .orElse(null);
+            if (estimate != null) {
+                calls.console().err().println((estimate.isLarge() ? "warning: " : "note: ") + estimate.sentence());
+                isLarge |= estimate.isLarge();
+            }
+        }
+        return isLarge;
+    }
+
+    private AlterTopicConfigsResponse send(AdminCalls calls, boolean validateOnly) {
         AlterTopicConfigsRequest.Builder request =
-                AlterTopicConfigsRequest.newBuilder().setValidateOnly(dryRun);
+                AlterTopicConfigsRequest.newBuilder().setValidateOnly(validateOnly);
         topics.stream()
                 .distinct()
                 .forEach(topic -> request.addChangesBuilder()
                         .setTopic(topic)
                         .putAllSet(set)
                         .addAllUnset(unset));
-        AlterTopicConfigsResponse answer = calls.call(getAlterTopicConfigsMethod(), request.build());
+        return calls.call(getAlterTopicConfigsMethod(), request.build());
+    }
+
+    /** Applies the changes, prints them, and returns the exit code. */
+    public int make(AdminCalls calls, boolean json, Console console) {
+        AlterTopicConfigsResponse answer = send(calls, dryRun);
         ItemFailures failures = new ItemFailures();
         Table table = new Table("TOPIC", "CONFIG", "BEFORE", dryRun ? "WOULD BE" : "NOW", "TAKES EFFECT");
         for (TopicConfigResult result : answer.getResultsList()) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.config;
 
+import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -25,7 +26,7 @@ final class ConfigSet extends ConfigChangeCommand {
     private List<String> arguments = List.of();
 
     @Override
-    protected int run() {
+    protected int run() throws IOException {
         Target target = target("set", arguments, "KEY=VALUE");
         String example = target.kind() == Kind.TOPIC ? "retention.ms=86400000" : "log.level=debug";
         return change(target, ConfigChangeRequest.assignments(target.rest(), example), List.of());

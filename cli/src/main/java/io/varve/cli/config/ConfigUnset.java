@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.config;
 
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
@@ -23,7 +24,7 @@ final class ConfigUnset extends ConfigChangeCommand {
     private List<String> arguments = List.of();
 
     @Override
-    protected int run() {
+    protected int run() throws IOException {
         Target target = target("unset", arguments, "KEY");
         return change(target, Map.of(), target.rest());
     }

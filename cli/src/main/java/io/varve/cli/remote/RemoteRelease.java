@@ -79,11 +79,13 @@ final class RemoteRelease extends ReportCommand {
         if (!output.json()) {
             console().print(table.render());
         }
+        var release = new ConfigChangeRequest(held, Map.of(), List.of(HOLD), false);
+        release.reportDeletions(calls);
         String plan = "This deletes the records beyond the retention of " + Units.counted(held.size(), "topic") + ".";
         if (!confirmation.given(console(), plan)) {
             return declined();
         }
-        int code = new ConfigChangeRequest(held, Map.of(), List.of(HOLD), false).make(calls, output.json(), console());
+        int code = release.make(calls, output.json(), console());
         return code == ExitStatus.OK.code() ? readStatus : code;
     }
 }

@@ -5,8 +5,11 @@ import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.config.ConfigChangeRequest;
+import io.varve.cli.config.DeletionQuestion;
+import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -46,11 +49,16 @@ final class TopicAlter extends ReportCommand {
                     "Increase the number of partitions to N. Records with keys may go to other partitions afterwards.")
     private int partitions;
 
-    @Option(names = "--dry-run", description = "Validate the change without applying it.")
+    @Option(
+            names = "--dry-run",
+            description = "Validate the change without applying it, and count the records that it would delete.")
     private boolean dryRun;
 
+    @Mixin
+    private DeletionQuestion question = new DeletionQuestion();
+
     @Override
-    protected int run() {
+    protected int run() throws IOException {
         boolean configs = !set.isEmpty() || !unset.isEmpty();
         if (configs == (partitions != 0)) {
             throw CommandFailure.usage(
@@ -66,6 +74,9 @@ final class TopicAlter extends ReportCommand {
         }
         ConfigChangeRequest changes = ConfigChangeRequest.of(names, set, unset, dryRun);
         AdminCalls calls = connect();
+        if (configs && !question.permits(changes, calls, output.json())) {
+            return declined();
+        }
         return configs
                 ? changes.make(calls, output.json(), console())
                 : new MorePartitions(names, partitions, dryRun).make(calls, output.json(), console());
