@@ -2,7 +2,7 @@
 // The actions that create, configure, grow and delete a topic. The node parses config values, as it does for the CLI.
 import { call, only } from "./api.js";
 import { change, columns, hinted, warning } from "./dialog.js";
-import { counted, parseWhole, withUnit } from "./format.js";
+import { count, counted, parseWhole, sum, withUnit } from "./format.js";
 import { address, field, table, withCommands } from "./parts.js";
 import { h } from "./preact.js";
 
@@ -69,10 +69,32 @@ export const createTopic = () => ({
 });
 
 function deletesRecords({ name, before, after }) {
+  if (name === "remote.retention.hold" || name === "remote.storage.enable")
+    return before === "true" && after !== "true";
   if (name === "cleanup.policy") return after.split(",").some((policy) => !before.includes(policy));
   return (
     /^((delete\.)?retention\.|m..\.compaction\.lag)/.test(name) && after >= 0 && (before < 0 || Number(after) < before)
   );
+}
+
+/** Estimates what retention deletes once the configs have changed, as the CLI does (D2). */
+async function retentionEstimate(topic, changed) {
+  const { configs, partitions } = only((await call("DescribeTopics", { names: [topic] })).topics);
+  const after = Object.fromEntries([...configs, ...changed].map((one) => [one.name, one.after ?? one.value]));
+  if (!after["cleanup.policy"].includes("delete") || after["remote.retention.hold"] === "true") return "";
+  const [millis, limitBytes] = [after["retention.ms"], after["retention.bytes"]].map((one) =>
+    one < 0 ? Infinity : one,
+  );
+  const timestampMs = String(Math.max(0, Date.now() - millis));
+  const queries = partitions.map(({ partition }) => ({ topic, partition, timestampMs }));
+  const { results } = await call("ListOffsets", { queries, forward: true });
+  const records = partitions.map((one) => one.highWatermark - one.logStartOffset);
+  const deleted = partitions.map(({ logStartOffset, sizeBytes, tiers }, i) => {
+    const beyondSize = 1 - limitBytes / Math.max(1, sizeBytes, tiers?.totalSizeBytes ?? 0);
+    const byTime = only([results[i]]).offset - logStartOffset;
+    return Math.min(records[i], Math.max(0, byTime, Math.round(records[i] * Math.max(0, beyondSize))));
+  });
+  return ` Retention would delete about ${count(sum(deleted))} of its ${counted(sum(records), "record")}.`;
 }
 
 export const configureTopic = ({ topic }) => ({
@@ -88,13 +110,14 @@ export const configureTopic = ({ topic }) => ({
     const changes = [{ topic, set: filled(edits), unset: edits.filter(([, value]) => !value).map(([name]) => name) }];
     const { configs } = only((await call("AlterTopicConfigs", { changes, validateOnly: true })).results);
     const isDestructive = configs.some(deletesRecords);
+    const estimate = isDestructive ? await retentionEstimate(topic, configs).catch(() => "") : "";
     const content = [
       table("Config changes", configs, {
         Config: (one) => one.name,
         Current: (one) => withUnit(one.name, one.before),
         New: (one) => withUnit(one.name, one.after),
       }),
-      isDestructive && warning("This change can permanently delete records that the topic has now."),
+      isDestructive && warning(`This change can permanently delete records that the topic has now.${estimate}`),
     ];
     return { changes, content, confirm: isDestructive ? topic : null };
   },
