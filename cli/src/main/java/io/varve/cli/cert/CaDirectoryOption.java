@@ -25,6 +25,13 @@ final class CaDirectoryOption {
                                     + " has no key identifier, so strict"
                                     + " clients such as Python 3.13 refuse what it signs; see \"Replace the CA\" in docs/security.md");
         }
+        ca.earlyExpiry()
+                .ifPresent(
+                        end -> console.err()
+                                .println(
+                                        "warning: " + directory.resolve(CertificateAuthority.CERTIFICATE)
+                                                + " is valid only until " + end
+                                                + ", after which many clients refuse what it signs; see \"Replace the CA\" in docs/security.md"));
         return ca;
     }
 

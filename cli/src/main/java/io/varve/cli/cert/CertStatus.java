@@ -64,7 +64,7 @@ final class CertStatus extends ReportCommand {
     }
 
     static String nextStep(List<NodeCertificate> nodes) {
-        if (nodes.stream().anyMatch(node -> !node.getProblem().isEmpty())) {
+        if (nodes.stream().anyMatch(node -> !node.getProblem().isEmpty() && !node.getCaExpiring())) {
             return "not safe to continue: fix the problems listed above first";
         }
         Set<String> issuers =
@@ -88,6 +88,9 @@ final class CertStatus extends ReportCommand {
             return "all nodes trust " + quoted(known)
                     + " and no node uses it: safe to issue certificates with it if it is new, or to remove it"
                     + " if it is old, once the clients have reached the same step";
+        }
+        if (nodes.stream().anyMatch(NodeCertificate::getCaExpiring)) {
+            return "create the next CA with varve cert ca --dir new, and add its ca.crt to that of every node and client";
         }
         if (nodes.stream().anyMatch(node -> node.getPeerTls().equals("plain"))) {
             return "safe to restart with peer.tls: mixed";

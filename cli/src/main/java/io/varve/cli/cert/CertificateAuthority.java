@@ -19,6 +19,7 @@ import java.time.Instant;
 import java.util.Date;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.X500NameBuilder;
@@ -149,6 +150,12 @@ public final class CertificateAuthority {
         } catch (IOException e) {
             throw PemOutput.failure(outputDirectory, e);
         }
+    }
+
+    /** Returns the CA's expiry if that precedes the expiry of a certificate that it signs now. */
+    Optional<Instant> earlyExpiry() {
+        return Optional.of(certificate.getNotAfter().toInstant())
+                .filter(end -> end.isBefore(Instant.now().plus(ISSUED_VALIDITY)));
     }
 
     /** Returns whether strict verifiers accept this CA. The CAs of earlier releases lack the identifier. */

@@ -39,6 +39,16 @@ class CertStatusTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"strict A A, create the next CA", "strict A A B, safe to issue certificates with it"})
+    void shouldGuideTheReplacementOfAnExpiringCa(String state, String step) {
+        var node = node(1, state).toBuilder().setProblem("the CA expires");
+
+        assertThat(CertStatus.nextStep(List.of(node.build()))).contains("not safe");
+        assertThat(CertStatus.nextStep(List.of(node.setCaExpiring(true).build())))
+                .contains(step);
+    }
+
+    @ParameterizedTest
     @CsvSource({"2030-01-01T18:30:00Z, 2030-01-01T18:30:00Z", "2030-12-31T18:30:00Z, 2030-12-31"})
     void shouldShowTheTimeOfAnExpiryThatIsNear(Instant end, String shown) {
         assertThat(CertStatus.until(end, Instant.parse("2030-01-01T00:00:00Z"))).isEqualTo(shown);

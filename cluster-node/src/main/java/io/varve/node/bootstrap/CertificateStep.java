@@ -61,6 +61,7 @@ final class CertificateStep implements NodeStep {
     private final ClientCertificates ofClients;
     private @Nullable PeerTls forPeers;
     private volatile String problem = ""; // volatile: written by the timer, read by any thread
+    private volatile boolean isCaExpiring; // volatile: the same
 
     CertificateStep(NodeConfig config, NodeHealth health, TaskWatch tasks) {
         this.config = config;
@@ -181,16 +182,17 @@ final class CertificateStep implements NodeStep {
                     "the node's certificate is revoked; replace its files, which the node reloads without a restart");
         } else if (expiry.isEmpty()) {
             problem = "";
+            isCaExpiring = false;
             health.clear(COMPONENT);
         } else {
             Instant end = expiry.get();
             boolean isCa = !expiry.equals(nearExpiry(all, now));
             String message = isCa
-                    ? "the CA of the node's certificate %s on %s, after which clients refuse the certificate; replace"
+                    ? "the CA of the node's certificate %s on %s, after which many clients refuse the certificate; replace"
                             + " the CA as docs/security.md describes"
                     : "the node's certificate %s on %s, after which connections fail; replace its files, which the"
                             + " node reloads without a restart";
-            report(now.isAfter(end), message.formatted(now.isAfter(end) ? "expired" : "expires", end));
+            report(now.isAfter(end), message.formatted(now.isAfter(end) ? "expired" : "expires", end), isCa);
         }
     }
 
@@ -230,6 +232,11 @@ final class CertificateStep implements NodeStep {
     }
 
     private void report(boolean isError, String message) {
+        report(isError, message, false);
+    }
+
+    private void report(boolean isError, String message, boolean isCa) {
+        isCaExpiring = isCa;
         if (!message.equals(problem)) {
             LOG.atLevel(isError ? Level.ERROR : Level.WARN).log("{}", message);
         }
@@ -249,6 +256,7 @@ final class CertificateStep implements NodeStep {
         var description = NodeCertificate.newBuilder()
                 .setNodeId(config.identity().id())
                 .setPeerTls(security.peerTls().name().toLowerCase(Locale.ROOT))
+                .setCaExpiring(isCaExpiring)
                 .addAllTrusted(ofClients.trusted())
                 .setProblem(problem.isEmpty() ? forPeers().refusal(true) : problem);
         chains().findFirst()

@@ -70,6 +70,7 @@ class CertificateExpiryTest {
             step.start();
 
             assertThat(step.describe().getProblem()).contains("the CA of the node's certificate expires on " + end);
+            assertThat(step.describe().getCaExpiring()).isTrue();
             assertThat(step.isExpiring()).isTrue();
             assertThat(step.secondsLeft()).isBetween(9 * 86_400.0, 10 * 86_400.0);
         } finally {

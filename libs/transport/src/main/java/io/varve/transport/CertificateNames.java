@@ -56,6 +56,10 @@ public final class CertificateNames {
         return hosts.isEmpty() ? "no host" : String.join(", ", hosts);
     }
 
+    List<String> hostList() {
+        return List.copyOf(hosts);
+    }
+
     /** Whether those believe it who reach somebody by this name or address. */
     public boolean covers(String host) {
         return hosts.stream().anyMatch(name -> isSame(name, host));

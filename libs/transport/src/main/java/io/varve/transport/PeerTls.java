@@ -11,7 +11,9 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
+import java.util.TreeSet;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
@@ -106,7 +108,12 @@ public final class PeerTls {
     private void check(X509Certificate[] chain, X509ExtendedTrustManager trusted) throws TlsFileException {
         Path file = directory.resolve(ServerCertificate.CERTIFICATE_FILE);
         CertificateNames names = CertificateNames.of(chain[0]);
-        String remedy = "issue one with varve cert node " + node + " --names " + String.join(",", hosts);
+        Set<String> wanted = new TreeSet<>(hosts);
+        if (names.node().equals(OptionalInt.of(node))) { // Its other names are those that clients use.
+            wanted.addAll(names.hostList());
+        }
+        String remedy = "issue one with varve cert node " + node + " --names " + String.join(",", wanted)
+                + ", and copy its tls.crt and tls.key to " + directory;
         if (names.node().isEmpty() || names.node().getAsInt() != node) {
             throw new TlsFileException(
                     "the certificate in " + file + " is "

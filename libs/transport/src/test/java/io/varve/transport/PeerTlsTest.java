@@ -19,6 +19,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -182,6 +183,29 @@ class PeerTlsTest {
                         .forChannels()
                         .orElseThrow()))
                 .isEqualTo("node 3 claims to be node 2");
+    }
+
+    @Test
+    void shouldGiveTheDateOfAnExpiryAndACommandThatKeepsEveryName() throws Exception {
+        Instant end = Instant.parse("2020-03-01T00:00:00Z");
+        X509Bundle expired = new CertificateBuilder()
+                .subject("CN=node-2")
+                .addSanIpAddress("127.0.0.1")
+                .addSanDnsName("clients.example")
+                .addSanUriName("varve:node:2")
+                .notBefore(end.minusSeconds(3600))
+                .notAfter(end)
+                .buildIssuedBy(AUTHORITY);
+        Path files = node(2, AUTHORITY);
+        Files.writeString(files.resolve("tls.crt"), expired.getCertificatePathPEM());
+        Files.writeString(files.resolve("tls.key"), expired.getPrivateKeyPEM());
+
+        assertThatThrownBy(() -> PeerTls.open(Mode.STRICT, files, 2, HOSTS))
+                .hasMessageEndingWith("expired on " + end)
+                .isInstanceOfSatisfying(
+                        TlsFileException.class,
+                        e -> assertThat(e.hint())
+                                .contains("varve cert node 2 --names 127.0.0.1,clients.example", files.toString()));
     }
 
     @Test

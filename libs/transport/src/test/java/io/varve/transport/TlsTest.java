@@ -157,7 +157,10 @@ class TlsTest {
         use(node().notBefore(end.minus(Duration.ofDays(9))).notAfter(end).buildIssuedBy(AUTHORITY));
         listen();
 
-        assertThat(refusal("localhost", trust(AUTHORITY))).contains("expired on 2020-03-01");
+        assertThat(refusal("localhost", trust(AUTHORITY)))
+                .contains("expired on " + end, "replace tls.crt and tls.key")
+                .as("varve cert status would need this connection")
+                .doesNotContain("varve cert status");
     }
 
     @Test
