@@ -138,6 +138,9 @@ public interface DataDirectory extends AutoCloseable {
     /** Deletes the logs that {@link #setAside} moved more than {@code age} ago, and returns their number. */
     int deleteStrays(Duration age) throws LogException;
 
+    /** Removes the batches that are older than four calls from the journal, and deletes {@code journal.damaged} once every log is repaired (H23). */
+    void eraseJournal() throws LogException;
+
     /** Durably writes the checkpoints of all logs. Recovery starts from the recovery points of the last checkpoint. */
     void checkpoint() throws LogException;
 

@@ -347,6 +347,12 @@ public interface PartitionLog {
     CompletableFuture<Long> shrinkFirstSegment(long copyBytesMax);
 
     /**
+     * Removes the deleted records from the first segment by copying the others, once calls have seen such records in it for the segment age plus
+     * {@code graceNanos} (H23). It blocks, but appends continue. Call it on the thread that compacts. Returns the bytes freed.
+     */
+    long eraseDeleted(long monotonicNanos, long graceNanos, CompactionSpace space) throws LogException;
+
+    /**
      * Takes the log out of service and durably marks it as damaged (P34), so that it is still marked after a restart.
      * Nothing is truncated, and staged chunks are dropped without notifying the listener. Completes when the marker is
      * durable. The log is out of service even if writing the marker fails.

@@ -278,6 +278,7 @@ final class LogSimulation {
         log.checkpointHighWatermark(Math.max(log.logStartOffset(), model.written));
         try {
             directory.checkpoint();
+            directory.eraseJournal();
         } catch (LogException e) {
             assertThat(faults).isTrue();
         }

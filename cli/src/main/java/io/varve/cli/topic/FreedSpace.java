@@ -24,7 +24,7 @@ final class FreedSpace {
                     + " on the leaders' disks, and about as much for each further replica.";
         }
         return isComplete
-                ? "The trim frees no disk space yet, because it deletes only a part of a segment; a replica frees that part if its disk is full."
+                ? "The trim frees no disk space yet, because it deletes only a part of a segment; a replica frees that part after segment.ms, or sooner if its disk is full."
                 : "The disk space that the trim frees is unknown, because a leader is unavailable or runs an older release.";
     }
 }

@@ -17,6 +17,7 @@ import io.varve.node.upkeep.CompactionDisk;
 import io.varve.node.upkeep.Compactor;
 import io.varve.node.upkeep.DiskForecast;
 import io.varve.node.upkeep.DiskWatch;
+import io.varve.node.upkeep.Erasure;
 import io.varve.node.upkeep.NodeRetentionClock;
 import io.varve.node.upkeep.Upkeep;
 import io.varve.replication.BackgroundPace;
@@ -85,7 +86,9 @@ final class UpkeepStep implements NodeStep {
         startForecast();
         compactionTimer.execute(new CodecCheck(health)); // The start does not wait for this check.
         timer.every("writing topic names", Duration.ofSeconds(1), this::writeTopicNames);
-        startCompaction(new CompactionDisk(disk, upkeep::checkDisk));
+        CompactionDisk space = new CompactionDisk(disk, upkeep::checkDisk);
+        startCompaction(space);
+        Erasure.start(data.directory(), space, config.timers().retentionCheck(), timer, compactionTimer);
     }
 
     private void startForecast() {

@@ -265,6 +265,20 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     }
 
     @Override
+    public void eraseJournal() throws LogException {
+        journal.erase();
+        boolean isRepaired = registry.logs().values().stream()
+                .allMatch(log -> log.damage().isEmpty() && log.holes().isEmpty());
+        if (isRepaired && replacedLogs().isEmpty()) {
+            try {
+                journal.deleteKept();
+            } catch (IOException e) {
+                throw LogException.of(path + ": deleting the damaged journal", e);
+            }
+        }
+    }
+
+    @Override
     public void checkpoint() throws LogException {
         try {
             checkpoints.write(registry);

@@ -217,6 +217,19 @@ public final class Journal {
         writer.truncate(id, offset);
     }
 
+    /**
+     * Takes one step towards removing old batches from the files, which would otherwise keep deleted records until they are overwritten (H23). One
+     * call has the logs flush what the journal has, and the next erases it. A batch is gone after four calls at most, unless its log cannot flush.
+     */
+    public void erase() throws LogException {
+        writer.erase();
+    }
+
+    /** Deletes the files that {@link #start} has kept. */
+    public void deleteKept() throws IOException {
+        folder.deleteKept();
+    }
+
     /** Closes the files. Every log must already be closed and flushed, so no request is pending. */
     public void close() throws IOException {
         writer.close();

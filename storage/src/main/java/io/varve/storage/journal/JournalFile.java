@@ -129,6 +129,17 @@ final class JournalFile {
         position = GroupFormat.aligned(position + groupBytes);
     }
 
+    /** Durably removes the groups of earlier uses, and also those of this use if it began below {@code sequence}. */
+    void eraseBelow(long sequence) throws IOException {
+        if (firstSequence < sequence) {
+            begin(firstSequence);
+        }
+        if (file.size() > position) {
+            file.truncate(position);
+            force();
+        }
+    }
+
     /** Counts an entry that is written to this file, and records how far its log's batches reach. */
     void recordEntry(GroupFormat.Entry entry) {
         entries++;

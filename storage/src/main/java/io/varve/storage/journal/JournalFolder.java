@@ -10,6 +10,7 @@ import java.util.List;
 /** The directory that contains the journal's files. It names, lists and discards them. <i>Immutable.</i> */
 final class JournalFolder {
     private static final String SUFFIX = ".journal";
+    private static final String KEPT = "journal.damaged";
 
     private final FileStore files;
     private final Path directory;
@@ -50,13 +51,17 @@ final class JournalFolder {
 
     /** Removes all files from the journal, atomically and durably. With {@code keep}, they are retained as {@code journal.damaged}. */
     void discard(boolean keep) throws IOException {
-        Path aside = directory.resolveSibling(keep ? "journal.damaged" : "journal.old");
+        Path aside = directory.resolveSibling(keep ? KEPT : "journal.old");
         if (files.exists(directory)) {
             delete(aside);
             files.rename(directory, aside);
             forceParent();
         }
         delete(directory.resolveSibling("journal.old"));
+    }
+
+    void deleteKept() throws IOException {
+        delete(directory.resolveSibling(KEPT));
     }
 
     private void delete(Path folder) throws IOException {

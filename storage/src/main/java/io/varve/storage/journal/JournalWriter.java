@@ -64,6 +64,12 @@ final class JournalWriter {
 
     private @Nullable JournalFile lastWritten; // guarded by writing
 
+    /** Whether a batch was written since the current file was last retired for {@link #erase}. */
+    private boolean hasNewBatches; // guarded by writing
+
+    /** The groups below this sequence wait to be erased; 0 if none does. */
+    private long erasingBelow; // guarded by writing
+
     JournalWriter(
             JournalFolder folder,
             UUID directoryId,
@@ -91,6 +97,7 @@ final class JournalWriter {
     boolean append(List<GroupFormat.Entry> entries, List<ByteBuffer> batches) throws IOException {
         writing.lock();
         try {
+            hasNewBatches = true;
             return writeGroup(entries, batches, false);
         } finally {
             writing.unlock();
@@ -243,6 +250,38 @@ final class JournalWriter {
                 spare.add(full.remove());
             }
             declined = 0;
+        } finally {
+            writing.unlock();
+        }
+    }
+
+    /** See {@link Journal#erase}. */
+    void erase() throws LogException {
+        writing.lock();
+        try {
+            if (!usable) {
+                return;
+            }
+            // The empty group raises the floor, so that recovery misses none of the erased groups.
+            if (erasingBelow > 0 && floor(erasingBelow) >= erasingBelow && writeGroup(List.of(), List.of(), false)) {
+                for (JournalFile file : all) {
+                    file.eraseBelow(erasingBelow);
+                }
+                erasingBelow = 0;
+            }
+            if (erasingBelow == 0 && hasNewBatches) {
+                hasNewBatches = false;
+                erasingBelow = lastSequence + 1;
+                if (current != null) {
+                    full.add(current);
+                    current = null;
+                }
+            }
+            if (!reclaiming && floor(erasingBelow) < erasingBelow) {
+                startReclaiming();
+            }
+        } catch (IOException e) {
+            throw offline(e instanceof JournalFlushException flush ? flush.failure : e);
         } finally {
             writing.unlock();
         }

@@ -13,6 +13,7 @@ import io.varve.storage.ReadCache;
 import io.varve.storage.file.StoreFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /**
  * Reads batches from segment files, concurrently with every other operation on the log. This is safe because a segment only grows at its
@@ -256,6 +257,15 @@ final class ColdReads {
             current = next;
         }
         return current;
+    }
+
+    long estimateBytesFrom(long offset) {
+        long bytes = 0;
+        List<Segment> all = state.segments().all();
+        for (int i = all.size() - 1; i >= 0 && all.get(i).endOffset() > offset; i--) {
+            bytes += finder().estimateBytesFrom(all.get(i), offset);
+        }
+        return bytes;
     }
 
     Segment segmentOf(long offset) throws LogException {

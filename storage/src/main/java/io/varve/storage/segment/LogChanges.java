@@ -2,6 +2,7 @@
 package io.varve.storage.segment;
 
 import io.varve.record.Sizes;
+import io.varve.storage.CompactionSpace;
 import io.varve.storage.Damage;
 import io.varve.storage.IoPool.Step;
 import io.varve.storage.LogException;
@@ -13,6 +14,8 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,6 +38,10 @@ final class LogChanges {
     /** The segments below the log start offset whose files have not been deleted yet. */
     // volatile: set by the I/O task, read by the deleting task
     private volatile Queue<Segment> pendingDeletes = NO_PENDING_DELETES;
+
+    // Confined to the thread that compacts: the first segment that was last seen with deleted records, and since when.
+    private long erasableBaseOffset = -1;
+    private long erasableSinceNanos;
 
     LogChanges(LogState state, LogWriter writer, ColdReads reads, ProducerSnapshots producers) {
         this.state = state;
@@ -283,17 +290,13 @@ final class LogChanges {
     private long shrinkFirstSegment(long copyBytesMax, boolean isDamaged) throws IOException {
         state.health.requireUsable();
         long start = state.offsets.start();
-        Segment first =
-                state.segments().isEmpty() ? null : state.segments().all().get(0);
-        if (first == null
-                || first.baseOffset() >= start
-                || first.endOffset() <= start
-                || !state.holes.in(first).isEmpty()) {
+        Segment first = partlyDeleted(start);
+        if (first == null) {
             return 0;
         }
         HeaderWalk from =
                 reads.withSegmentTransient(first, (s, file) -> reads.finder().find(s, file, start));
-        SegmentRemainder remainder = new SegmentRemainder(state, first, from);
+        SegmentRemainder remainder = new SegmentRemainder(state, first, from, SegmentNames.LOG);
         boolean isWorthwhile = isDamaged ? from.position() > 0 : remainder.sizeBytes() <= from.position();
         if (!isWorthwhile || remainder.sizeBytes() > copyBytesMax) {
             return 0;
@@ -301,15 +304,87 @@ final class LogChanges {
         if (first == state.segments().last()) {
             writer.roll();
         }
-        if (start > state.offsets.durableStart()) {
-            state.offsets.checkpointStart();
+        remainder.write(reads);
+        return replace(first, remainder);
+    }
+
+    /** See {@link io.varve.storage.PartitionLog#eraseDeleted}. It runs on the caller's thread. */
+    long eraseDeleted(long nowNanos, long graceNanos, CompactionSpace space) throws LogException {
+        int truncationStamp = state.offsets.truncationStamp();
+        long start = state.offsets.start();
+        Segment first = partlyDeleted(start);
+        if (first == null || !state.health.isUsable()) {
+            return 0;
         }
-        Segment copy = remainder.write(writer, reads);
+        if (first.baseOffset() != erasableBaseOffset) {
+            erasableBaseOffset = first.baseOffset();
+            erasableSinceNanos = nowNanos;
+        }
+        // Retention by time deletes the whole segment within its age, so such a log needs no copy.
+        if ((nowNanos - erasableSinceNanos - graceNanos) / 1_000_000
+                < state.settings().segmentAge().toMillis()) {
+            return 0;
+        }
+        HeaderWalk from =
+                reads.withSegmentTransient(first, (s, file) -> reads.finder().find(s, file, start));
+        if (from.position() == 0) { // A batch is kept whole.
+            return 0;
+        }
+        if (first == state.segments().last()) {
+            await(writer.submitAction(Step.CHANGE, writer::roll));
+        }
+        SegmentRemainder remainder = new SegmentRemainder(state, first, from, ".erasure");
+        CompactionSpace.Reservation reservation = space.reserve(remainder.sizeBytes()); // H16
+        if (reservation == null) {
+            return 0;
+        }
+        try {
+            remainder.write(reads);
+            return await(writer.submit(Step.CHANGE, () -> {
+                state.health.requireUsable();
+                boolean isUnchanged = truncationStamp == state.offsets.truncationStamp()
+                        && partlyDeleted(state.offsets.start()) == first;
+                return isUnchanged ? replace(first, remainder) : 0;
+            }));
+        } catch (IOException e) {
+            throw LogException.of("log " + state.id + ": copying the end of " + first, e);
+        } finally {
+            remainder.discard();
+            reservation.close();
+        }
+    }
+
+    private <T> T await(CompletableFuture<T> change) throws LogException {
+        try {
+            return state.home.ioPool().await(change);
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof LogException cause) {
+                throw cause;
+            }
+            throw e;
+        }
+    }
+
+    /** Returns the first segment if the log starts within it, and it has no holes. */
+    private @Nullable Segment partlyDeleted(long start) {
+        List<Segment> all = state.segments().all();
+        Segment first = all.isEmpty() ? null : all.get(0);
+        return first != null
+                        && first.baseOffset() < start
+                        && start < first.endOffset()
+                        && state.holes.in(first).isEmpty()
+                ? first
+                : null;
+    }
+
+    private long replace(Segment first, SegmentRemainder remainder) throws IOException {
+        long freedBytes = first.sizeBytes() - remainder.sizeBytes();
+        Segment copy = remainder.install(writer);
         state.publish(Objects.requireNonNull(state.segments().replacing(List.of(first), copy)));
         first.replacedBy(copy);
-        LOG.info("log {}: freed {} below offset {}", state.id, Sizes.of(from.position()), start);
+        LOG.info("log {}: freed {} below offset {}", state.id, Sizes.of(freedBytes), state.offsets.start());
         deleteLater(List.of(first));
-        return from.position();
+        return freedBytes;
     }
 
     /** Deleting a large file is slow, so it runs in the background. */

@@ -8,6 +8,7 @@ import io.varve.storage.BatchVisitor;
 import io.varve.storage.Chunk;
 import io.varve.storage.CompactionPass;
 import io.varve.storage.CompactionRequest;
+import io.varve.storage.CompactionSpace;
 import io.varve.storage.Damage;
 import io.varve.storage.Durability;
 import io.varve.storage.EpochEntry;
@@ -188,12 +189,7 @@ public final class SegmentedLog implements PartitionLog {
 
     @Override
     public long sizeBytesFrom(long offset) {
-        long bytes = 0;
-        List<Segment> all = state.segments().all();
-        for (int i = all.size() - 1; i >= 0 && all.get(i).endOffset() > offset; i--) {
-            bytes += reads.finder().estimateBytesFrom(all.get(i), offset);
-        }
-        return bytes;
+        return reads.estimateBytesFrom(offset);
     }
 
     @Override
@@ -388,6 +384,11 @@ public final class SegmentedLog implements PartitionLog {
     @Override
     public CompletableFuture<Long> shrinkFirstSegment(long copyBytesMax) {
         return writer.submit(Step.CHANGE, () -> changes.shrinkFirstSegment(copyBytesMax));
+    }
+
+    @Override
+    public long eraseDeleted(long monotonicNanos, long graceNanos, CompactionSpace space) throws LogException {
+        return changes.eraseDeleted(monotonicNanos, graceNanos, space);
     }
 
     @Override
