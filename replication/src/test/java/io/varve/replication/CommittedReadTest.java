@@ -196,6 +196,20 @@ class CommittedReadTest {
         }
     }
 
+    @Test
+    void shouldNotServeFromTheTailCacheWhatWasTrimmed() throws Exception {
+        try (ReplicaHouse house = new ReplicaHouse(new SimFs(1), CACHED, SETTINGS, LoopClock.SYSTEM)) {
+            Partition partition = house.lead(0, 1);
+            write(partition, 1, 0);
+            write(partition, 1, 1);
+            get(partition.trim(1));
+
+            Deliveries reader = read(partition, 0, ReadIsolation.UNCOMMITTED);
+
+            assertThat(reader.nextEvent()).asString().startsWith("OFFSET_OUT_OF_RANGE");
+        }
+    }
+
     private static void compact(PartitionLog log) throws LogException {
         long endOffset = get(log.roll().thenApply(rolled -> log.writtenEndOffset()));
         try (CompactionPass pass =
