@@ -14,6 +14,10 @@
   <dependencies>
     <dependency>
       <groupId>io.varve</groupId>
+      <artifactId>varve-loop</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.varve</groupId>
       <artifactId>varve-record</artifactId>
     </dependency>
     <dependency>

@@ -134,6 +134,11 @@ groups:
         expr: varve_certificate_time_left_seconds and varve_certificate_expiring == 1
         labels: {severity: ticket}
         annotations: {summary: "the certificate of {{ $labels.instance }} or its CA has {{ $value | humanizeDuration }} left"}
+      - alert: VarveClockSkew
+        expr: abs(varve_clock_offset_seconds) > 5
+        for: 1m
+        labels: {severity: ticket}
+        annotations: {summary: "the clock of {{ $labels.instance }} differs from the cluster time by {{ $value | humanizeDuration }}"}
       - alert: VarveScrubOverdue
         expr: varve_scrub_overdue_seconds > 0
         for: 1h

@@ -91,6 +91,15 @@ tests:
       - expr: count by (LABEL) (ALERTS{alertname="VarveCertificateExpiring", alertstate="firing"})
         eval_time: 2m
         exp_samples: [{labels: '{LABEL="a"}', value: 1}]
+  - name: a clock that is behind fires an alert, and one that is nearly right does not
+    interval: 1m
+    input_series:
+      - {series: 'varve_clock_offset_seconds{LABEL="a", instance="1"}', values: -60x3}
+      - {series: 'varve_clock_offset_seconds{LABEL="b", instance="1"}', values: 2x3}
+    promql_expr_test:
+      - expr: count by (LABEL) (ALERTS{alertname="VarveClockSkew", alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{labels: '{LABEL="a"}', value: 1}]
   - name: an overdue scrub pass fires an alert after an hour
     interval: 1m
     input_series:

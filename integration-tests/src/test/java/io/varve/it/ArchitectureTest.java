@@ -51,7 +51,7 @@ class ArchitectureTest {
             Map.entry("memory", List.of()),
             Map.entry("proto", List.of()),
             Map.entry("transport", List.of("proto")),
-            Map.entry("storage", List.of("record")),
+            Map.entry("storage", List.of("loop", "record")),
             Map.entry("replication", List.of("loop", "memory", "record", "storage", "transport")),
             Map.entry("metadata", List.of("loop", "memory", "proto", "storage")),
             Map.entry("coordinator", List.of("loop", "memory", "proto", "record")),
@@ -85,7 +85,7 @@ class ArchitectureTest {
     /** protoc's output is half of all code, and uses only protobuf and gRPC. The rules still see who uses it. */
     private static final Pattern GENERATED = Pattern.compile(".*/io/varve/proto/(\\w+/)?v1/.*");
 
-    private static final JavaClasses CLASSES = new ClassFileImporter()
+    static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
             .withImportOption(location -> !location.contains("-tests.jar"))
             .withImportOption(location -> !location.matches(GENERATED))

@@ -2,6 +2,7 @@
 package io.varve.replication;
 
 import io.netty.buffer.ByteBuf;
+import io.varve.loop.Ages;
 import io.varve.record.BatchHeader;
 import io.varve.replication.producer.AbortedRanges;
 import io.varve.replication.producer.ProducerStates;
@@ -85,11 +86,11 @@ final class LeaderTier implements LocalLog {
     // ---- retention and upload lag
 
     /** Starts total retention, and returns the local start that both kinds of retention call for. It blocks on file I/O. */
-    long retentionStart(long nowMillis, long highWatermark) throws LogException {
+    long retentionStart(Ages ages, long highWatermark) throws LogException {
         long localStart = log.localStartOffset();
         if (mode != WriteMode.MIRROR) { // O20
-            long expired = log.retentionStart(nowMillis, highWatermark);
-            remote.expire(nowMillis, expired > localStart ? expired : 0); // O7, O8
+            long expired = log.retentionStart(ages, highWatermark);
+            remote.expire(ages, expired > localStart ? expired : 0); // O7, O8
         }
         RemoteLog.Status status = remote.status();
         if (!status.isClaimed()) { // O6
@@ -99,18 +100,18 @@ final class LeaderTier implements LocalLog {
         long uploaded = Math.min(highWatermark, status.endOffset()); // O6
         long ageMillis = limits.localRetentionMillis();
         // O6: a record is at least as old as its upload, even if its timestamp is in the future or missing.
-        long aged = ageMillis == LogSettings.UNLIMITED || nowMillis <= ageMillis
+        long aged = ageMillis == LogSettings.UNLIMITED || ages.cutoff(ageMillis) <= 0
                 ? 0
-                : Math.min(uploaded, remote.uploadedBefore(nowMillis - ageMillis));
+                : Math.min(uploaded, remote.uploadedBefore(ages.cutoff(ageMillis)));
         return Math.max(
                 Math.max(aged, Math.min(highWatermark, status.logStartOffset())), // O7
-                log.retentionStart(nowMillis, uploaded, limits.localRetentionBytes(), limits.localRetentionMillis()));
+                log.retentionStart(ages, uploaded, limits.localRetentionBytes(), limits.localRetentionMillis()));
     }
 
     /** Notes how far the log has grown by now, from which the upload lag follows. Only the loop may call it. */
-    void maintain(long nowMillis, long highWatermark) {
+    void maintain(Ages ages, long highWatermark) {
         if (log.settings().compaction().enabled()) {
-            remote.expire(nowMillis, 0);
+            remote.expire(ages, 0);
         }
         long uploaded = uploadedEnd(remote.status());
         maintainedNanos = source.loop().nowNanos();

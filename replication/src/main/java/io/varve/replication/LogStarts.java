@@ -3,6 +3,7 @@ package io.varve.replication;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.varve.loop.Ages;
 import io.varve.record.BatchHeader;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.replication.producer.Transactions;
@@ -31,7 +32,7 @@ public final class LogStarts {
     private LogStarts() {}
 
     /** Stores a producer snapshot as of {@code offset}, before the log start offset advances to it. */
-    static void keepProducers(PartitionLog log, ProducerOwner owner, long offset, long nowMillis, boolean checked)
+    static void keepProducers(PartitionLog log, ProducerOwner owner, long offset, Ages ages, boolean checked)
             throws LogException {
         if (offset <= log.logStartOffset()) {
             return;
@@ -39,9 +40,9 @@ public final class LogStarts {
         if (log.producerSnapshot(offset).map(ProducerSnapshot::endOffset).orElse(0L) >= offset) {
             return;
         }
-        ProducerStates states = ProducerReplay.upTo(log, owner, offset, nowMillis, checked);
+        ProducerStates states = ProducerReplay.upTo(log, owner, offset, ages.nowMillis(), checked);
         try {
-            states.expire(nowMillis - 2 * Partition.PRODUCER_EXPIRY.toMillis()); // P41: as on a follower
+            states.expire(ages.cutoff(2 * Partition.PRODUCER_EXPIRY.toMillis())); // P41: as on a follower
             Transactions transactions = states.transactions();
             if (transactions != null) {
                 transactions.committedUpTo(offset);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication;
 
+import io.varve.loop.Ages;
 import io.varve.replication.leader.Leader;
 import io.varve.replication.replica.Replica;
 import io.varve.storage.LogException;
@@ -31,8 +32,8 @@ final class LogUpkeep {
     }
 
     /** Expires idle producers and takes a producer snapshot, which shortens the next replay. Then it tidies the log and applies retention. */
-    void maintain(long nowMillis, long idleMillis, CompletableFuture<Long> start) {
-        replica.expireProducers(nowMillis, idleMillis);
+    void maintain(Ages ages, long idleMillis, CompletableFuture<Long> start) {
+        replica.expireProducers(ages, idleMillis);
         touch.run(); // This lets a follower retry what its disk has refused.
         CompletableFuture<Void> kept = new CompletableFuture<>();
         if (snapshots.isWorthwhile() && isActive()) {
@@ -41,25 +42,26 @@ final class LogUpkeep {
             kept.complete(null);
         }
         long nowNanos = loop.nowNanos();
-        var unused = kept.thenCompose(none -> log.tidy(nowNanos, nowMillis)).whenComplete((none, failure) -> {
-            if (failure != null) {
-                start.completeExceptionally(failure);
-            } else {
-                loop.post(() -> retain(nowMillis, start));
-            }
-        });
+        var unused = kept.thenCompose(none -> log.tidy(nowNanos, ages.nowMillis()))
+                .whenComplete((none, failure) -> {
+                    if (failure != null) {
+                        start.completeExceptionally(failure);
+                    } else {
+                        loop.post(() -> retain(ages, start));
+                    }
+                });
     }
 
-    private void retain(long nowMillis, CompletableFuture<Long> start) {
+    private void retain(Ages ages, CompletableFuture<Long> start) {
         if (replica.role() != Role.LEADING) {
             start.complete(log.logStartOffset());
             return;
         }
         LeaderTier tier = tiers.leader();
         if (tier != null) {
-            tier.maintain(nowMillis, replica.highWatermark());
+            tier.maintain(ages, replica.highWatermark());
         }
-        replica.retain(nowMillis, new StartMoved() {
+        replica.retain(ages, new StartMoved() {
             @Override
             public void moved(long logStartOffset) {
                 start.complete(logStartOffset);

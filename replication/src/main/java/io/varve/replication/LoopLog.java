@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication;
 
+import io.varve.loop.Ages;
 import io.varve.replication.port.ReplicaLog;
 import io.varve.storage.Chunk;
 import io.varve.storage.EpochEntry;
@@ -191,20 +192,20 @@ final class LoopLog implements ReplicaLog {
         }
         advanceStart(
                 () -> Math.min(offset, highWatermark),
-                loop.nowMillis(),
+                loop.clock().ages(),
                 to -> durably ? log.advanceLogStart(to, highWatermark) : log.expireBelow(to, highWatermark),
                 done);
     }
 
     @Override
-    public void retain(long nowMillis, long highWatermark, Done done) {
+    public void retain(Ages ages, long highWatermark, Done done) {
         advanceStart(
                 () -> {
-                    long to = tiers.retentionStart(nowMillis, highWatermark);
+                    long to = tiers.retentionStart(ages, highWatermark);
                     runtime.probe().startDecided(log.id(), to);
                     return to;
                 },
-                nowMillis,
+                ages,
                 to -> to > log.logStartOffset()
                         ? log.expireBelow(to, highWatermark)
                         : CompletableFuture.completedFuture(to),
@@ -217,7 +218,7 @@ final class LoopLog implements ReplicaLog {
      */
     private void advanceStart(
             ProducerSnapshotter.Preparation target,
-            long nowMillis,
+            Ages ages,
             Function<Long, CompletableFuture<Long>> move,
             Done done) {
         boolean checked = checksProducers.getAsBoolean();
@@ -225,7 +226,7 @@ final class LoopLog implements ReplicaLog {
         ProducerSnapshotter.Preparation preparation = () -> {
             long to = target.prepare();
             try {
-                LogStarts.keepProducers(log, producers, to, nowMillis, checked);
+                LogStarts.keepProducers(log, producers, to, ages, checked);
                 outcome.complete(null);
                 return to;
             } catch (LogException e) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication;
 
+import io.varve.loop.Ages;
 import io.varve.record.CoordinatorPosition;
 import io.varve.record.TransactionMarker;
 import io.varve.replication.producer.ProducerStates;
@@ -296,12 +297,10 @@ public final class Partition {
     /**
      * Runs the periodic maintenance. It rolls an old segment, expires the producers that have been idle for a week, and takes a producer
      * snapshot. A leader also applies retention below the high watermark. The result is the first offset on disk.
-     *
-     * @param nowMillis the time of a {@link io.varve.storage.RetentionClock}
      */
-    public CompletableFuture<Long> maintain(long nowMillis) {
+    public CompletableFuture<Long> maintain(Ages ages) {
         CompletableFuture<Long> start = new CompletableFuture<>();
-        loop.post(() -> shell.upkeep().maintain(nowMillis, PRODUCER_EXPIRY.toMillis(), start));
+        loop.post(() -> shell.upkeep().maintain(ages, PRODUCER_EXPIRY.toMillis(), start));
         return start;
     }
 

@@ -2,6 +2,7 @@
 package io.varve.replication;
 
 import io.varve.loop.Loop;
+import io.varve.loop.LoopClock;
 import io.varve.replication.port.NodePush;
 import io.varve.storage.TailBudget;
 import io.varve.storage.TailCache;
@@ -101,6 +102,10 @@ public final class PartitionLoop implements AutoCloseable {
     /** Returns the wall-clock time at which this turn began. Confined to the partition loop. */
     long nowMillis() {
         return loop.nowMillis();
+    }
+
+    LoopClock clock() {
+        return loop.clock();
     }
 
     /** Confined to the partition loop. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication;
 
+import io.varve.loop.Ages;
 import io.varve.storage.AbortedRange;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.TimestampOffset;
@@ -114,11 +115,10 @@ public interface RemoteLog {
      * The local start follows the new {@link Status#logStartOffset} at the next maintenance. The retention and the trims of a compacted log stay
      * local (O16), so its remote log gets only the time.
      *
-     * @param nowMillis the time of the node's {@link io.varve.storage.RetentionClock}
      * @param localExpiredOffset the offset below which total retention would delete the local log if there were no remote records, or 0 if it
      *     would delete nothing. It counts only once all remote records have expired (O8).
      */
-    void expire(long nowMillis, long localExpiredOffset);
+    void expire(Ages ages, long localExpiredOffset);
 
     /** Called once when the leader epoch has ended on this node. Pending futures may then fail, but those of reads and trims must complete. */
     void close();

@@ -370,6 +370,11 @@ final class ReplicaShell extends LoopMember {
     /** Routes the replica's effects to the loop and the node. */
     private final class Port implements ReplicaPort {
         @Override
+        public long nearestMillis(long timestampMillis, long nowMillis) {
+            return loop.clock().nearestMillis(timestampMillis);
+        }
+
+        @Override
         public long brokerEpoch() {
             return runtime.node().brokerEpoch();
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication;
 
+import io.varve.loop.Ages;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.LogException;
 import io.varve.storage.PartitionLog;
@@ -162,11 +163,11 @@ final class Tiers {
     }
 
     /** Returns the local start that retention calls for. It blocks on file I/O. */
-    long retentionStart(long nowMillis, long highWatermark) throws LogException {
+    long retentionStart(Ages ages, long highWatermark) throws LogException {
         LeaderTier tier = leader;
         if (tier != null && spansStore()) {
-            return tier.retentionStart(nowMillis, highWatermark);
+            return tier.retentionStart(ages, highWatermark);
         }
-        return spansStore() ? log.localStartOffset() : log.retentionStart(nowMillis, highWatermark); // O6
+        return spansStore() ? log.localStartOffset() : log.retentionStart(ages, highWatermark); // O6
     }
 }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.varve.loop.Ages;
 import io.varve.loop.LoopClock;
 import io.varve.replication.producer.AbortedRanges;
 import io.varve.replication.producer.ProducerMemory;
@@ -251,7 +252,7 @@ class BoundedReplayTest {
         int before = snapshots().size();
         log.configure(SETTINGS.withCompaction(new CompactionSettings(true, 0, 0, Long.MAX_VALUE, 0)));
         log.roll().join();
-        CompactionRequest request = new CompactionRequest(10_000, end, end, id -> false, 16 << 20);
+        CompactionRequest request = new CompactionRequest(Ages.at(10_000), end, end, id -> false, 16 << 20);
         try (CompactionPass pass = log.compaction(request).orElseThrow()) {
             while (!pass.isDone()) {
                 pass.step(1 << 20, 10_000);
@@ -303,7 +304,7 @@ class BoundedReplayTest {
     }
 
     private void trim(PartitionLog log, long offset) throws LogException {
-        LogStarts.keepProducers(log, owner, offset, 0, true);
+        LogStarts.keepProducers(log, owner, offset, Ages.UNKNOWN, true);
         log.advanceLogStart(offset, log.writtenEndOffset()).join();
     }
 

@@ -6,6 +6,7 @@ import static io.varve.replication.ReplicaHouse.get;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.varve.loop.Ages;
 import io.varve.loop.LoopClock;
 import io.varve.record.BatchHeader;
 import io.varve.record.CoordinatorPosition;
@@ -212,8 +213,8 @@ class CommittedReadTest {
 
     private static void compact(PartitionLog log) throws LogException {
         long endOffset = get(log.roll().thenApply(rolled -> log.writtenEndOffset()));
-        try (CompactionPass pass =
-                log.compaction(new CompactionRequest(5000, endOffset, 8 << 20)).orElseThrow()) {
+        try (CompactionPass pass = log.compaction(new CompactionRequest(Ages.at(5000), endOffset, 8 << 20))
+                .orElseThrow()) {
             while (!pass.isDone()) {
                 pass.step(1 << 20, 5000);
             }

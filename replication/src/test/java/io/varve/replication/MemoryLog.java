@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication;
 
+import io.varve.loop.Ages;
 import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.storage.Chunk;
@@ -198,8 +199,8 @@ public final class MemoryLog implements ReplicaLog {
     }
 
     @Override
-    public void retain(long nowMillis, long highWatermark, Done done) {
-        moveStart(nowMillis, highWatermark, false, done);
+    public void retain(Ages ages, long highWatermark, Done done) {
+        moveStart(ages.nowMillis(), highWatermark, false, done);
     }
 
     @Override

@@ -7,6 +7,7 @@ import static io.varve.replication.ReplicaHouse.get;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.varve.loop.Ages;
 import io.varve.loop.LoopClock;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.storage.LogSettings;
@@ -237,7 +238,8 @@ class PartitionReaderTest extends PartitionFixture {
             }
             CollectingReader collected = new CollectingReader();
             PartitionReader reader = partition.read(new ReadRequest(0, 0, 0, WINDOW), collected);
-            assertThat(get(partition.maintain(System.currentTimeMillis()))).isGreaterThan(5);
+            assertThat(get(partition.maintain(Ages.at(System.currentTimeMillis()))))
+                    .isGreaterThan(5);
             reader.addCredit(MUCH);
             await().until(() -> collected.ended() == RejectReason.OFFSET_OUT_OF_RANGE);
         }

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.varve.loop.Ages;
 import io.varve.loop.LoopClock;
 import io.varve.replication.AppendResult.Appended;
 import io.varve.replication.AppendResult.Indeterminate;
@@ -209,7 +210,8 @@ class PartitionTest extends PartitionFixture {
             for (int i = 0; i < 50; i++) {
                 get(append(partition, TestBatches.of(5)));
             }
-            assertThat(get(partition.maintain(System.currentTimeMillis()))).isGreaterThan(100);
+            assertThat(get(partition.maintain(Ages.at(System.currentTimeMillis()))))
+                    .isGreaterThan(100);
         }
         try (ReplicaHouse house = new ReplicaHouse(files, TAIL, small, LoopClock.SYSTEM)) {
             Partition partition = house.lead(0, 2);
@@ -228,7 +230,7 @@ class PartitionTest extends PartitionFixture {
             Partition partition = house.lead(0, 1);
             for (int batches = 1; batches <= 2 * every + 1; batches++) {
                 get(append(partition, TestBatches.idempotentSized(batches - 1, batchBytes)));
-                get(partition.maintain(System.currentTimeMillis()));
+                get(partition.maintain(Ages.at(System.currentTimeMillis())));
                 assertThat(house.producersKeptUpTo(partition)).isEqualTo(batches / every * every);
             }
         }
@@ -242,7 +244,7 @@ class PartitionTest extends PartitionFixture {
         first.kill();
         try (ReplicaHouse second = house(files)) {
             Partition partition = second.lead(0, 2);
-            get(partition.maintain(System.currentTimeMillis()));
+            get(partition.maintain(Ages.at(System.currentTimeMillis())));
             assertThat(second.producersKeptUpTo(partition)).isEqualTo(1);
         }
     }

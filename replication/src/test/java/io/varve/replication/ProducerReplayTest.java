@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.varve.loop.Ages;
 import io.varve.record.BatchHeader;
 import io.varve.replication.producer.AbortedRanges;
 import io.varve.replication.producer.ProducerMemory;
@@ -116,7 +117,7 @@ class ProducerReplayTest {
     void shouldCallTheStartingPointOfTheOnlyCopyIncompleteIfItNeedsADamagedSnapshot() throws Exception { // P34, P41
         assertThat(uncheckedStartAt(0).complete()).isTrue();
         moveStart(6);
-        LogStarts.keepProducers(log, owner, 12, 0, true);
+        LogStarts.keepProducers(log, owner, 12, Ages.UNKNOWN, true);
         assertThat(uncheckedStartAt(6).complete()).isTrue();
 
         files.flipBit(snapshot(6), 300);
@@ -132,7 +133,7 @@ class ProducerReplayTest {
     void shouldDoWithoutASnapshotWhoseBatchesAreStillThere() throws Exception {
         ProducerStates right = replay(true);
         moveStart(6);
-        LogStarts.keepProducers(log, owner, 12, 0, true);
+        LogStarts.keepProducers(log, owner, 12, Ages.UNKNOWN, true);
         files.flipBit(snapshot(12), 300);
 
         assertThat(replay(true).sameAs(right)).isTrue();
@@ -189,7 +190,7 @@ class ProducerReplayTest {
     @Test
     void shouldFindTheRangesBelowALogStartThatWasPreparedButNeverMoved() throws Exception { // T18
         stage(TestBatches.transactional(9, 0, 0, 1), TestBatches.marker(9, 0, false, 1), TestBatches.of(1));
-        LogStarts.keepProducers(log, owner, 20, 0, true);
+        LogStarts.keepProducers(log, owner, 20, Ages.UNKNOWN, true);
 
         List<AbortedRanges.File> listed =
                 replay(true).transactions().aborted().view().files(18, 19);
@@ -222,7 +223,7 @@ class ProducerReplayTest {
             long end = log.writtenEndOffset();
             long now = pass * 10_000L;
             CompactionRequest request =
-                    new CompactionRequest(now, end, end, id -> false, CompactionRequest.KEY_MAP_BYTES_MIN);
+                    new CompactionRequest(Ages.at(now), end, end, id -> false, CompactionRequest.KEY_MAP_BYTES_MIN);
             try (CompactionPass running = log.compaction(request).orElseThrow()) {
                 while (!running.isDone()) {
                     running.step(1 << 20, now);
@@ -243,7 +244,7 @@ class ProducerReplayTest {
     }
 
     private void moveStart(long offset) throws LogException {
-        LogStarts.keepProducers(log, owner, offset, 0, true);
+        LogStarts.keepProducers(log, owner, offset, Ages.UNKNOWN, true);
         log.advanceLogStart(offset, log.writtenEndOffset()).join();
     }
 

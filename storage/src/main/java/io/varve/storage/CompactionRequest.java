@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage;
 
+import io.varve.loop.Ages;
 import java.util.function.LongPredicate;
 
 /**
  * The limits of one compaction pass. <i>Immutable.</i>
  *
- * @param nowMillis the wall-clock time
+ * @param ages decide which records are old enough, and which tombstones and markers have expired
  * @param highWatermark batches and markers at or above it are ignored
  * @param lastStableOffset the replica's own; the pass compacts only segments below it (T19)
  * @param isKnownProducer whether the replica still has state for a producer id; the last batches of other producers are not retained
@@ -16,7 +17,7 @@ import java.util.function.LongPredicate;
  * @param horizonMax the pass removes no tombstone or marker that would raise the tombstone horizon above it (H12)
  */
 public record CompactionRequest(
-        long nowMillis,
+        Ages ages,
         long highWatermark,
         long lastStableOffset,
         LongPredicate isKnownProducer,
@@ -35,22 +36,17 @@ public record CompactionRequest(
 
     public CompactionRequest {
         keysMax = Math.max(KEYS_MIN, Math.min(keysMax, keyMapBytes / BYTES_PER_KEY));
-        if (nowMillis < 0 || highWatermark < 0 || keyMapBytes < KEY_MAP_BYTES_MIN) {
-            throw new IllegalArgumentException(
-                    "invalid compaction request: time " + nowMillis + ", high watermark " + highWatermark
-                            + ", key map of " + keyMapBytes + " bytes (the minimum is " + KEY_MAP_BYTES_MIN + ")");
+        if (highWatermark < 0 || keyMapBytes < KEY_MAP_BYTES_MIN) {
+            throw new IllegalArgumentException("invalid compaction request: high watermark " + highWatermark
+                    + ", key map of " + keyMapBytes + " bytes (the minimum is " + KEY_MAP_BYTES_MIN + ")");
         }
     }
 
     /** Creates a request with unlimited disk space. */
     public CompactionRequest(
-            long nowMillis,
-            long highWatermark,
-            long lastStableOffset,
-            LongPredicate isKnownProducer,
-            long keyMapBytes) {
+            Ages ages, long highWatermark, long lastStableOffset, LongPredicate isKnownProducer, long keyMapBytes) {
         this(
-                nowMillis,
+                ages,
                 highWatermark,
                 lastStableOffset,
                 isKnownProducer,
@@ -61,23 +57,23 @@ public record CompactionRequest(
     }
 
     /** Creates a request without a replica's state. Every producer counts as known, and the pass finds open transactions only in the log. */
-    public CompactionRequest(long nowMillis, long highWatermark, long keyMapBytes) {
-        this(nowMillis, highWatermark, highWatermark, producerId -> true, keyMapBytes);
+    public CompactionRequest(Ages ages, long highWatermark, long keyMapBytes) {
+        this(ages, highWatermark, highWatermark, producerId -> true, keyMapBytes);
     }
 
     /** Returns this request with a smaller key map, so that a simulation's few keys overflow it. */
     public CompactionRequest withKeysMax(long value) {
         return new CompactionRequest(
-                nowMillis, highWatermark, lastStableOffset, isKnownProducer, keyMapBytes, value, space, horizonMax);
+                ages, highWatermark, lastStableOffset, isKnownProducer, keyMapBytes, value, space, horizonMax);
     }
 
     public CompactionRequest withSpace(CompactionSpace value) {
         return new CompactionRequest(
-                nowMillis, highWatermark, lastStableOffset, isKnownProducer, keyMapBytes, keysMax, value, horizonMax);
+                ages, highWatermark, lastStableOffset, isKnownProducer, keyMapBytes, keysMax, value, horizonMax);
     }
 
     public CompactionRequest withHorizonMax(long value) {
         return new CompactionRequest(
-                nowMillis, highWatermark, lastStableOffset, isKnownProducer, keyMapBytes, keysMax, space, value);
+                ages, highWatermark, lastStableOffset, isKnownProducer, keyMapBytes, keysMax, space, value);
     }
 }

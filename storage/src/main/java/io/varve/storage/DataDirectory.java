@@ -5,7 +5,6 @@ import io.varve.storage.directory.NewDirectory;
 import io.varve.storage.directory.OpenDirectory;
 import io.varve.storage.file.FileStore;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -135,8 +134,8 @@ public interface DataDirectory extends AutoCloseable {
      */
     void storeTimers();
 
-    /** Deletes the logs that {@link #setAside} moved more than {@code age} ago, and returns their number. */
-    int deleteStrays(Duration age) throws LogException;
+    /** Deletes the logs that {@link #setAside} moved before a time, and returns their number. */
+    int deleteStrays(long beforeMillis) throws LogException;
 
     /** Removes the batches that are older than four calls from the journal, and deletes {@code journal.damaged} once every log is repaired (H23). */
     void eraseJournal() throws LogException;

@@ -24,4 +24,8 @@ public record DirectorySettings(IoPool ioPool, LogSettings logDefaults, InstantS
     public DirectorySettings withJournal(JournalSettings other) {
         return new DirectorySettings(ioPool, logDefaults, clock, other);
     }
+
+    public DirectorySettings withClock(InstantSource other) {
+        return new DirectorySettings(ioPool, logDefaults, other, journal);
+    }
 }

@@ -3,6 +3,7 @@ package io.varve.storage;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.varve.loop.Ages;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -255,22 +256,20 @@ public interface PartitionLog {
      * <p>Time-based retention removes the leading batches whose newest record is older than
      * {@link LogSettings#retentionMillis}, regardless of segment boundaries. A batch without a timestamp expires with
      * the next batch that has one. Size-based retention removes whole segments, but never the active one.
-     *
-     * @param nowMillis the time from a clock that does not jump ahead; see {@link RetentionClock}
      */
-    default long retentionStart(long nowMillis, long highWatermark) throws LogException {
+    default long retentionStart(Ages ages, long highWatermark) throws LogException {
         LogSettings limits = settings();
-        return retentionStart(nowMillis, highWatermark, limits.retentionBytes(), limits.retentionMillis());
+        return retentionStart(ages, highWatermark, limits.retentionBytes(), limits.retentionMillis());
     }
 
-    /** As {@link #retentionStart(long, long)}, for other limits than those of the settings. It retains the records from {@code endOffset} on. */
-    long retentionStart(long nowMillis, long endOffset, long limitBytes, long limitMillis) throws LogException;
+    /** As {@link #retentionStart(Ages, long)}, for other limits than those of the settings. It retains the records from {@code endOffset} on. */
+    long retentionStart(Ages ages, long endOffset, long limitBytes, long limitMillis) throws LogException;
 
     /** Returns whether a pass is due for the segments below {@code stableOffset}. This method may block on file I/O. */
-    boolean isCompactionDue(long nowMillis, long stableOffset);
+    boolean isCompactionDue(Ages ages, long stableOffset);
 
     /** Returns the uncompacted bytes of the segments that the next pass would cover, or 0 if none is due. It reads no file. */
-    long compactionBacklogBytes(long nowMillis, long stableOffset);
+    long compactionBacklogBytes(Ages ages, long stableOffset);
 
     /**
      * Starts a compaction pass if one is due according to {@link LogSettings#compaction} and none is running. The pass
@@ -331,13 +330,13 @@ public interface PartitionLog {
      * {@link LogSettings#segmentAge} ago, and closes the files that have not been read since the previous call.
      *
      * @param monotonicNanos the time from a monotonic clock with any origin
-     * @param nowMillis the time of the {@link RetentionClock}, by which the age continues after a restart (H22)
+     * @param nowMillis the time since 1970, or 0 if it is unknown, by which the age continues after a restart (H22)
      */
     CompletableFuture<Void> tidy(long monotonicNanos, long nowMillis);
 
-    /** As {@link #tidy(long, long)}, while the wall clock is unset. */
+    /** As {@link #tidy(long, long)}, while the time is unknown. */
     default CompletableFuture<Void> tidy(long monotonicNanos) {
-        return tidy(monotonicNanos, RetentionClock.NO_TIME);
+        return tidy(monotonicNanos, 0);
     }
 
     /**

@@ -4,6 +4,7 @@ package io.varve.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.varve.loop.Ages;
 import io.varve.record.BatchCodec;
 import io.varve.storage.testkit.SimFs;
 import java.nio.file.Path;
@@ -44,7 +45,7 @@ class CompactionCostTest extends LogFixture {
     }
 
     private CompactionRequest request(long keysMax) {
-        return new CompactionRequest(500, log.writtenEndOffset(), 1 << 20).withKeysMax(keysMax);
+        return new CompactionRequest(Ages.at(500), log.writtenEndOffset(), 1 << 20).withKeysMax(keysMax);
     }
 
     private CompactionReport compact(long keysMax) throws LogException {

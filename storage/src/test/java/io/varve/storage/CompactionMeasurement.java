@@ -2,6 +2,7 @@
 package io.varve.storage;
 
 import io.netty.buffer.ByteBuf;
+import io.varve.loop.Ages;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import io.varve.record.BatchReader;
@@ -78,7 +79,7 @@ public final class CompactionMeasurement {
     private void compact(long mapBytes) throws LogException {
         for (int pass = 1; ; pass++) {
             long began = System.nanoTime();
-            var due = log.compaction(new CompactionRequest(1000, records, mapBytes));
+            var due = log.compaction(new CompactionRequest(Ages.at(1000), records, mapBytes));
             if (due.isEmpty()) {
                 return;
             }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.buffer.ByteBuf;
+import io.varve.loop.Ages;
 import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
 import io.varve.storage.testkit.SimFs;
@@ -93,7 +94,7 @@ class CompactionTest extends LogFixture {
         log = directory.find(Directories.LOG).orElseThrow();
         executor.set(tasks::add); // The swap and the new index now fall into different steps.
 
-        var request = new CompactionRequest(500, 2, CompactionRequest.KEY_MAP_BYTES_MIN);
+        var request = new CompactionRequest(Ages.at(500), 2, CompactionRequest.KEY_MAP_BYTES_MIN);
         try (CompactionPass pass = log.compaction(request).orElseThrow()) {
             while (!pass.isDone()) {
                 pass.step(300, 500);
@@ -118,7 +119,7 @@ class CompactionTest extends LogFixture {
         log.roll().join();
         log.advanceLogStart(8, 10).join();
         try (CompactionPass pass =
-                log.compaction(new CompactionRequest(500, 10, 1 << 20)).orElseThrow()) {
+                log.compaction(new CompactionRequest(Ages.at(500), 10, 1 << 20)).orElseThrow()) {
             pass.step(1, 500);
             assertThat(log.shrinkFirstSegment(1 << 20).join()).isPositive();
             assertThatThrownBy(() -> pass.step(1, 500)).hasMessageContaining("was replaced");
@@ -275,8 +276,8 @@ class CompactionTest extends LogFixture {
         log.roll().join();
         long end = log.writtenEndOffset();
         Set<Long> seen = new HashSet<>();
-        CompactionPass pass =
-                log.compaction(new CompactionRequest(500, end, 1 << 20)).orElseThrow();
+        CompactionPass pass = log.compaction(new CompactionRequest(Ages.at(500), end, 1 << 20))
+                .orElseThrow();
         long next = 0;
         while (next < end) { // as replay and reads see it, turn by turn
             pass.step(200, 500);
@@ -348,7 +349,7 @@ class CompactionTest extends LogFixture {
         Path segment = filesNamed(".log").get(0);
         files.flipBit(segment, 8 * 65);
         CompactionPass pass =
-                log.compaction(new CompactionRequest(500, 2, 1 << 20)).orElseThrow();
+                log.compaction(new CompactionRequest(Ages.at(500), 2, 1 << 20)).orElseThrow();
         assertThatThrownBy(() -> {
                     while (!pass.isDone()) {
                         pass.step(1000, 500);

@@ -15,7 +15,6 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -146,8 +145,8 @@ class DataDirectoryTest {
             assertThat(directory.logs()).isEmpty();
             Path stray = root.resolve("logs").resolve(Directories.LOG + ".1000000.stray");
             assertThat(stray).exists();
-            assertThat(directory.deleteStrays(Duration.ofHours(24))).isZero();
-            assertThat(directory.deleteStrays(Duration.ofMillis(-1))).isOne();
+            assertThat(directory.deleteStrays(1_000_000)).isZero();
+            assertThat(directory.deleteStrays(1_000_001)).isOne();
             assertThat(Files.exists(stray, LinkOption.NOFOLLOW_LINKS)).isFalse();
         }
     }

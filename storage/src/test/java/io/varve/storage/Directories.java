@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage;
 
+import io.varve.loop.Ages;
 import io.varve.storage.file.FileStore;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -41,7 +42,7 @@ final class Directories {
 
     /** One pass of retention, as a leader makes it. */
     static long retain(PartitionLog log, long nowMillis, long highWatermark) throws LogException {
-        return log.expireBelow(log.retentionStart(nowMillis, highWatermark), highWatermark)
+        return log.expireBelow(log.retentionStart(Ages.at(nowMillis), highWatermark), highWatermark)
                 .join();
     }
 

@@ -3,6 +3,7 @@ package io.varve.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.loop.Ages;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -18,7 +19,7 @@ class FullDiskCompactionTest {
         replica.log.roll().join();
         long end = replica.log.writtenEndOffset();
         LimitedSpace space = new LimitedSpace(replica.files, roomBytes);
-        var request = new CompactionRequest(nowMillis, end, end, id -> false, 1 << 20).withSpace(space);
+        var request = new CompactionRequest(Ages.at(nowMillis), end, end, id -> false, 1 << 20).withSpace(space);
         CompactionReport report = Keyed.compact(replica.log, request).orElseThrow();
         assertThat(space.reservedBytes()).isZero();
         replica.files.setCapacityBytes(Long.MAX_VALUE);

@@ -3,6 +3,7 @@ package io.varve.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.loop.Ages;
 import io.varve.storage.testkit.SimFs;
 import java.nio.file.Path;
 import java.util.UUID;
@@ -38,7 +39,7 @@ class IdleLogTest extends LogFixture {
         Batches.append(log, 1, "value");
         long now = 3_600_001; // the batch is of 1, so it is just young enough
         for (int pass = 0; pass < 4; pass++) {
-            assertThat(log.retentionStart(now, 1)).isZero();
+            assertThat(log.retentionStart(Ages.at(now), 1)).isZero();
             log.tidy(pass).join();
         }
         assertThat(files.openFiles()).isEqualTo(before);
@@ -53,7 +54,7 @@ class IdleLogTest extends LogFixture {
         Batches.append(log, 1, "value");
         tidyTwice(log);
 
-        assertThat(log.retentionStart(3_600_001, 2)).isZero();
+        assertThat(log.retentionStart(Ages.at(3_600_001), 2)).isZero();
         assertThat(files.openFiles()).isEqualTo(before);
         assertThat(log.scrub(0, 1000).bytes()).isPositive();
         assertThat(files.openFiles()).isEqualTo(before);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage;
 
+import io.varve.loop.Ages;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import java.nio.ByteBuffer;
@@ -33,7 +34,7 @@ record Keyed(long offset, @Nullable String key, @Nullable String value, long tim
     /** Runs a whole pass, on a pool that needs no help. */
     static Optional<CompactionReport> compact(PartitionLog log, long now, long highWatermark, long mapBytes)
             throws LogException {
-        return compact(log, new CompactionRequest(now, highWatermark, mapBytes));
+        return compact(log, new CompactionRequest(Ages.at(now), highWatermark, mapBytes));
     }
 
     static Optional<CompactionReport> compact(PartitionLog log, CompactionRequest request) throws LogException {
@@ -43,7 +44,7 @@ record Keyed(long offset, @Nullable String key, @Nullable String value, long tim
         }
         try (CompactionPass pass = due.get()) {
             while (!pass.isDone()) {
-                pass.step(300, request.nowMillis());
+                pass.step(300, request.ages().nowMillis());
             }
             return Optional.of(pass.report());
         }

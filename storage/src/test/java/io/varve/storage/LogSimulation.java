@@ -3,6 +3,7 @@ package io.varve.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.loop.Ages;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import io.varve.storage.LogException.Kind;
@@ -175,8 +176,9 @@ final class LogSimulation {
         if (model.pass == null) {
             long highWatermark = random.nextInt((int) log.flushedEndOffset() + 1);
             model.compactable = Math.max(model.compactable, highWatermark);
-            model.pass = log.compaction(new CompactionRequest(clock, highWatermark, CompactionRequest.KEY_MAP_BYTES_MIN)
-                            .withKeysMax(highWatermark % 8))
+            model.pass = log.compaction(
+                            new CompactionRequest(Ages.at(clock), highWatermark, CompactionRequest.KEY_MAP_BYTES_MIN)
+                                    .withKeysMax(highWatermark % 8))
                     .orElse(null);
         }
         CompactionPass pass = model.pass;
@@ -261,7 +263,7 @@ final class LogSimulation {
         model.startCeiling = Math.max(model.startCeiling, highWatermark);
         long wanted;
         try {
-            wanted = log.retentionStart(clock, highWatermark);
+            wanted = log.retentionStart(Ages.at(clock), highWatermark);
             model.checkExpiry(log, wanted, highWatermark, clock - log.settings().retentionMillis());
         } catch (LogException e) {
             assertThat(faults).isTrue();

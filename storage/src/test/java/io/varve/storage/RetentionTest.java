@@ -7,6 +7,7 @@ import static io.varve.storage.Directories.retain;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.varve.loop.Ages;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -38,9 +39,9 @@ class RetentionTest extends LogFixture {
 
     @Test
     void shouldApplyOtherLimitsOnlyBelowTheGivenEnd() throws Exception { // O6
-        assertThat(log.retentionStart(5000, 7, 0, NOTHING_ELSE)).isEqualTo(6);
-        assertThat(log.retentionStart(5000, 7, NOTHING_ELSE, 100)).isEqualTo(7);
-        assertThat(log.retentionStart(5000, 7)).isZero();
+        assertThat(log.retentionStart(Ages.at(5000), 7, 0, NOTHING_ELSE)).isEqualTo(6);
+        assertThat(log.retentionStart(Ages.at(5000), 7, NOTHING_ELSE, 100)).isEqualTo(7);
+        assertThat(log.retentionStart(Ages.at(5000), 7)).isZero();
     }
 
     @Test

@@ -5,6 +5,7 @@ import static io.varve.storage.CompactionRequest.KEY_MAP_BYTES_MIN;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.varve.loop.Ages;
 import io.varve.record.BatchHeader;
 import io.varve.record.TransactionMarker;
 import java.nio.file.Path;
@@ -56,7 +57,7 @@ class TransactionCompactionTest {
         replica.send(1, "a=open");
         replica.send(PLAIN, "a=3");
 
-        assertThat(replica.compact(new CompactionRequest(5000, 4, 2, id -> true, KEY_MAP_BYTES_MIN)))
+        assertThat(replica.compact(new CompactionRequest(Ages.at(5000), 4, 2, id -> true, KEY_MAP_BYTES_MIN)))
                 .isEmpty();
         assertThat(replica.compact(5000).orElseThrow().compactedTo()).isEqualTo(2);
         assertThat(replica.records()).containsExactly("1 a=2", "2 a=open", "3 a=3");
@@ -73,7 +74,7 @@ class TransactionCompactionTest {
         replica.log.roll().join();
         replica.end(1, COMMIT);
 
-        replica.compact(new CompactionRequest(5000, 2, KEY_MAP_BYTES_MIN));
+        replica.compact(new CompactionRequest(Ages.at(5000), 2, KEY_MAP_BYTES_MIN));
 
         assertThat(replica.records()).containsExactly("0 a=1", "1 a=2");
     }
@@ -86,7 +87,7 @@ class TransactionCompactionTest {
         replica.send(2, "b=open");
         replica.end(1, ABORT);
 
-        replica.compact(new CompactionRequest(5000, 4, 2, id -> true, KEY_MAP_BYTES_MIN));
+        replica.compact(new CompactionRequest(Ages.at(5000), 4, 2, id -> true, KEY_MAP_BYTES_MIN));
 
         assertThat(replica.records()).containsExactly("0 a=1", "2 b=open");
     }
@@ -189,7 +190,7 @@ class TransactionCompactionTest {
             damaged.files.flipBit(Directories.FOLDER.resolve("%020d.log".formatted(2)), bit);
 
             try {
-                damaged.compact(new CompactionRequest(5000, 5, 2, id -> true, KEY_MAP_BYTES_MIN));
+                damaged.compact(new CompactionRequest(Ages.at(5000), 5, 2, id -> true, KEY_MAP_BYTES_MIN));
             } catch (LogException e) {
                 assertThat(e.kind()).isEqualTo(LogException.Kind.DAMAGED);
             }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage;
 
+import io.varve.loop.Ages;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
@@ -71,7 +72,7 @@ final class TransactionalLog {
     Optional<CompactionReport> compact(long nowMillis, Long... knownProducers) throws LogException {
         long end = log.writtenEndOffset();
         return compact(new CompactionRequest(
-                nowMillis, end, end, Set.of(knownProducers)::contains, CompactionRequest.KEY_MAP_BYTES_MIN));
+                Ages.at(nowMillis), end, end, Set.of(knownProducers)::contains, CompactionRequest.KEY_MAP_BYTES_MIN));
     }
 
     Optional<CompactionReport> compact(CompactionRequest request) throws LogException {

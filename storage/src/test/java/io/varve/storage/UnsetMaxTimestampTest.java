@@ -5,6 +5,7 @@ import static io.varve.storage.Directories.retain;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.varve.loop.Ages;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
@@ -163,9 +164,10 @@ class UnsetMaxTimestampTest {
         int lastBatch = files.contents(segmentFile(SEALED, "log")).length - 70;
         files.flipBit(segmentFile(SEALED, "log"), 8L * (lastBatch + BatchHeader.MAGIC_AT));
 
-        assertThatThrownBy(() -> log.retentionStart(NOW + 2 * HOUR, 14)).isInstanceOf(LogException.class);
-        assertThat(log.retentionStart(NOW, 14)).isZero();
-        assertThat(log.retentionStart(NOW + 2 * HOUR, 14)).isEqualTo(14);
+        assertThatThrownBy(() -> log.retentionStart(Ages.at(NOW + 2 * HOUR), 14))
+                .isInstanceOf(LogException.class);
+        assertThat(log.retentionStart(Ages.at(NOW), 14)).isZero();
+        assertThat(log.retentionStart(Ages.at(NOW + 2 * HOUR), 14)).isEqualTo(14);
     }
 
     @Test
@@ -175,7 +177,7 @@ class UnsetMaxTimestampTest {
         files.flipBit(segmentFile(SEALED, "log"), 8L * (lastBatch + BatchHeader.MAGIC_AT));
 
         assertThat(find(log, NOW)).contains(1L);
-        assertThat(log.retentionStart(NOW, 14)).isZero();
+        assertThat(log.retentionStart(Ages.at(NOW), 14)).isZero();
     }
 
     @Test
@@ -183,8 +185,9 @@ class UnsetMaxTimestampTest {
         PartitionLog log = log(SEALED);
         files.flipBit(segmentFile(SEALED, "log"), 8L * BatchHeader.MAGIC_AT);
 
-        assertThatThrownBy(() -> log.retentionStart(NOW + 2 * HOUR, 14)).isInstanceOf(LogException.class);
-        assertThat(log.retentionStart(NOW + 2 * HOUR, 14)).isEqualTo(14);
+        assertThatThrownBy(() -> log.retentionStart(Ages.at(NOW + 2 * HOUR), 14))
+                .isInstanceOf(LogException.class);
+        assertThat(log.retentionStart(Ages.at(NOW + 2 * HOUR), 14)).isEqualTo(14);
     }
 
     /** A follower receives such batches from its leader's log. They are larger here than what a header walk reads at a time. */

@@ -18,9 +18,15 @@ import java.util.stream.Stream;
  *
  * @param voters the ids of the quorum's voters, as far as this node knows them
  * @param confirmed whether the controller has just committed a probe that this node has applied
+ * @param nowMillis the cluster time, in milliseconds since 1970
  */
 public record ClusterSnapshot(
-        MetadataImage image, Set<Integer> voters, DescribeQuorumResponse quorum, NodeSurvey survey, boolean confirmed) {
+        MetadataImage image,
+        Set<Integer> voters,
+        DescribeQuorumResponse quorum,
+        NodeSurvey survey,
+        boolean confirmed,
+        long nowMillis) {
 
     private static final long ELECTION_MILLIS = 10_000;
 
@@ -35,7 +41,8 @@ public record ClusterSnapshot(
                                 context.local().voters(),
                                 quorum.join(),
                                 survey.join(),
-                                confirmed.join()),
+                                confirmed.join(),
+                                context.local().nowMillis()),
                         context.calls());
     }
 

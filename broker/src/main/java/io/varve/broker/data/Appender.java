@@ -283,7 +283,7 @@ public final class Appender implements AutoCloseable {
         }
         try {
             if (pending.validation == RecordValidation.NONE) {
-                ProducedHeader.normalize(bytes, 0, System.currentTimeMillis(), options.verifiesMaxTimestamp());
+                ProducedHeader.normalize(bytes, 0, plane.clock().currentTimeMillis(), options.verifiesMaxTimestamp());
             }
         } catch (InvalidBatchException e) {
             throw refused(

@@ -6,6 +6,7 @@ import io.varve.broker.peer.LeaderRouter;
 import io.varve.broker.schema.ValueDecoder;
 import io.varve.broker.security.Caller;
 import io.varve.broker.transaction.WriteAdmissions;
+import io.varve.loop.LoopClock;
 import io.varve.metadata.progress.ProgressView;
 import io.varve.proto.v1.ErrorReason;
 import java.util.List;
@@ -64,7 +65,7 @@ public final class DataPlane {
         this.refusals = metrics.refusals();
         this.produceBudget = new MemoryBudget(MemoryBudget.Kind.PRODUCE, limits.produceBudgetBytes(), resources);
         this.readBudget = new MemoryBudget(MemoryBudget.Kind.READ, limits.readBudgetBytes(), resources);
-        this.queries = new PartitionQueries(lookup, router);
+        this.queries = new PartitionQueries(lookup, router, writer.clock());
         this.appends = new RecordAppends(this);
     }
 
@@ -125,6 +126,11 @@ public final class DataPlane {
 
     public PartitionWriter writer() {
         return writer;
+    }
+
+    /** Returns the node's clock (K1). */
+    public LoopClock clock() {
+        return writer.clock();
     }
 
     public TopicBytes topicBytes() {

@@ -7,6 +7,7 @@ import io.varve.broker.peer.LeaderRouter;
 import io.varve.broker.peer.LeaderRouter.Effect;
 import io.varve.broker.peer.LeaderRouter.Route;
 import io.varve.broker.security.Caller;
+import io.varve.loop.LoopClock;
 import io.varve.proto.internal.v1.ForwardListOffsetsRequest;
 import io.varve.proto.internal.v1.ForwardListOffsetsResponse;
 import io.varve.proto.v1.ErrorReason;
@@ -53,10 +54,17 @@ public final class PartitionQueries {
 
     private final PartitionLookup lookup;
     private final LeaderRouter router;
+    private final LoopClock clock;
 
-    PartitionQueries(PartitionLookup lookup, LeaderRouter router) {
+    PartitionQueries(PartitionLookup lookup, LeaderRouter router, LoopClock clock) {
         this.lookup = lookup;
         this.router = router;
+        this.clock = clock;
+    }
+
+    /** Returns the time from which callers compute the timestamps of their queries, and the ages of the results. */
+    public long nowMillis() {
+        return clock.currentTimeMillis();
     }
 
     /** One partition of a request. A leader epoch of 0 or less is not checked, because epochs begin at 1. */

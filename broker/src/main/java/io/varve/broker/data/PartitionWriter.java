@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.varve.broker.data.SchemaIdCheck.Failure;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.schema.SchemaIds;
+import io.varve.loop.LoopClock;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.v1.Error;
@@ -32,7 +33,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,32 +92,33 @@ public final class PartitionWriter {
     private final AppendGate disk;
     private volatile int maxBatchBytes; // volatile: raised with the feature level
     private final ByteBufAllocator allocator;
-    private final LongSupplier nanoTime;
+    private final LoopClock clock;
     private final LongConsumer onAppended;
     private final TopicBytes topicBytes = new TopicBytes();
     private volatile @Nullable SchemaIds schemaIds; // volatile: set by the thread that starts the node
 
     /**
      * @param maxBatchBytes the node's limit, which applies in addition to that of a topic
-     * @param nanoTime the clock of the partitions' loops
+     * @param clock the clock of the partitions' loops
      * @param onAppended receives the latency of each client's batch in nanoseconds, on any thread
      */
     public PartitionWriter(
-            AppendGate disk,
-            int maxBatchBytes,
-            ByteBufAllocator allocator,
-            LongSupplier nanoTime,
-            LongConsumer onAppended) {
+            AppendGate disk, int maxBatchBytes, ByteBufAllocator allocator, LoopClock clock, LongConsumer onAppended) {
         this.onAppended = onAppended;
         this.disk = disk;
         this.maxBatchBytes = maxBatchBytes;
         this.allocator = allocator;
-        this.nanoTime = nanoTime;
+        this.clock = clock;
+    }
+
+    /** Returns the node's clock (K1). */
+    public LoopClock clock() {
+        return clock;
     }
 
     private void appended(Write write) {
         topicBytes.produced(Objects.requireNonNull(write.partition).id().topicId(), write.sizeBytes);
-        onAppended.accept(nanoTime.getAsLong() - write.startNanos);
+        onAppended.accept(clock.nanoTime() - write.startNanos);
     }
 
     /** Sets the registry for the topics that validate schema ids. Until then, their batches are refused retriably. */
@@ -158,7 +159,7 @@ public final class PartitionWriter {
 
     /** Returns the deadline of an append that begins now. */
     public long deadlineNanos(long timeoutMillis) {
-        return nanoTime.getAsLong() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
+        return clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
     }
 
     /**
@@ -247,7 +248,7 @@ public final class PartitionWriter {
         private CompletableFuture<?> lastQueued = CompletableFuture.completedFuture(null);
 
         /** Advances by twice the time of each inline decompression, so it gains on the clock while they take over half the thread. */
-        private long inlineUntilNanos = nanoTime.getAsLong();
+        private long inlineUntilNanos = clock.nanoTime();
 
         // Only the batch at the head of the queue uses these two.
         private @Nullable CompletableFuture<Void> barrier;
@@ -275,7 +276,7 @@ public final class PartitionWriter {
             Write write = (Write) append.completion();
             Partition partition = Objects.requireNonNull(write.partition);
             write.writer = PartitionWriter.this;
-            write.startNanos = nanoTime.getAsLong();
+            write.startNanos = clock.nanoTime();
             write.sizeBytes = append.chunk().sizeBytes();
             ByteBuffer batch = append.chunk().nioBuffer();
             boolean matches = codec == null || codec == BatchHeader.codec(batch, 0);
@@ -298,15 +299,16 @@ public final class PartitionWriter {
                 return true;
             }
             if (BatchHeader.codec(batch, 0) == BatchCodec.NONE) {
-                return write.validation.passesQuickly(batch, write.verifiesMaxTimestamp)
+                return write.validation.passesQuickly(batch, clock.currentTimeMillis(), write.verifiesMaxTimestamp)
                         && (check == null || scan(check, partition, batch) == null);
             }
             long aheadNanos = Math.max(0, inlineUntilNanos - write.startNanos);
             if (check != null || write.sizeBytes > INLINE_BATCH_BYTES || aheadNanos > INLINE_BURST_NANOS) {
                 return false;
             }
-            boolean passes = write.validation.passesQuickly(batch, write.verifiesMaxTimestamp);
-            inlineUntilNanos = write.startNanos + aheadNanos + 2 * (nanoTime.getAsLong() - write.startNanos);
+            boolean passes =
+                    write.validation.passesQuickly(batch, clock.currentTimeMillis(), write.verifiesMaxTimestamp);
+            inlineUntilNanos = write.startNanos + aheadNanos + 2 * (clock.nanoTime() - write.startNanos);
             return passes;
         }
 
@@ -324,7 +326,7 @@ public final class PartitionWriter {
                 @Nullable BatchCodec codec,
                 @Nullable SchemaIdCheck check,
                 Write write) {
-            long timeoutNanos = append.deadlineNanos() - nanoTime.getAsLong(); // It restarts after the conversion.
+            long timeoutNanos = append.deadlineNanos() - clock.nanoTime(); // It restarts after the conversion.
             queuedForCodecs.incrementAndGet();
             // The steps are linked before the first can run, so that none of them runs on this thread by chance.
             CompletableFuture<ByteBuffer> validated = new CompletableFuture<>();
@@ -342,7 +344,7 @@ public final class PartitionWriter {
                             chunk,
                             append.acks(),
                             append.leaderEpoch(),
-                            nanoTime.getAsLong() + timeoutNanos,
+                            clock.nanoTime() + timeoutNanos,
                             write,
                             append.resumesSequence(),
                             append.coordinatorCheck(),
@@ -370,6 +372,7 @@ public final class PartitionWriter {
                 Partition partition = Objects.requireNonNull(write.partition);
                 ByteBuffer batch = write.validation.check(
                         append.chunk().nioBuffer(),
+                        clock.currentTimeMillis(),
                         write.verifiesMaxTimestamp,
                         converts || check != null,
                         maxBatchBytes(partition.maxBatchBytes()),
@@ -385,7 +388,7 @@ public final class PartitionWriter {
                 // A barrier serves every batch that arrived before it began, so a queue waits for a failing one only
                 // once.
                 if (barrier == null || write.startNanos - barrierNanos >= 0) {
-                    barrierNanos = nanoTime.getAsLong();
+                    barrierNanos = clock.nanoTime();
                     barrier = Objects.requireNonNull(schemaIds).catchUp();
                 }
                 var unused = barrier.whenCompleteAsync(

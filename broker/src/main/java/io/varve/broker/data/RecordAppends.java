@@ -291,9 +291,9 @@ public final class RecordAppends {
         }
     }
 
-    private static ByteBuffer encode(AppendRequest request, Partition partition) {
+    private ByteBuffer encode(AppendRequest request, Partition partition) {
         BatchBuilder builder = new BatchBuilder(BatchCodec.NONE, partition.maxBatchBytes());
-        long now = System.currentTimeMillis();
+        long now = plane.clock().currentTimeMillis();
         for (int i = 0; i < request.getRecordsCount(); i++) {
             NewRecord record = request.getRecords(i);
             long timestamp = record.hasTimestampMs() ? record.getTimestampMs() : now;

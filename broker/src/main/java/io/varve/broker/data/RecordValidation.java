@@ -34,13 +34,13 @@ enum RecordValidation {
     }
 
     /** Checks a batch on an event loop. After false, {@link #check} must decide. */
-    boolean passesQuickly(ByteBuffer batch, boolean verifiesMax) {
+    boolean passesQuickly(ByteBuffer batch, long nowMillis, boolean verifiesMax) {
         if (this == NONE) {
             return true;
         }
         try {
             long newest = RecordCheck.check(batch, this == STRUCTURE_AND_KEYS, QUICK_BYTES, QUICK_BYTES);
-            ProducedHeader.normalize(batch, 0, System.currentTimeMillis(), verifiesMax, newest);
+            ProducedHeader.normalize(batch, 0, nowMillis, verifiesMax, newest);
             return true;
         } catch (InvalidBatchException | CodecMissingException | OutOfMemoryError undecided) {
             return false;
@@ -54,11 +54,16 @@ enum RecordValidation {
      * @return the batch, or an uncompressed copy that saves the caller a second decompression
      * @throws BrokerException if the batch is refused
      */
-    ByteBuffer check(ByteBuffer batch, boolean verifiesMax, boolean keepsRecords, int maxBatchBytes, String partition) {
+    ByteBuffer check(
+            ByteBuffer batch,
+            long nowMillis,
+            boolean verifiesMax,
+            boolean keepsRecords,
+            int maxBatchBytes,
+            String partition) {
         if (this == NONE) {
             return batch;
         }
-        long nowMillis = System.currentTimeMillis();
         int memoryBytes = Math.max(maxBatchBytes, BatchTimes.DECOMPRESSED_BYTES_MAX);
         long expandedBytesMax = BatchCheck.expandedBytesMax(BatchHeader.sizeInBytes(batch, 0));
         try {

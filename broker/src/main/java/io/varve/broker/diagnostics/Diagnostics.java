@@ -86,14 +86,14 @@ public final class Diagnostics {
             PartitionQueries offsets) {
 
         this.openTransactions =
-                new TransactionExplanations(transactions, offsets, System::currentTimeMillis, Duration.ofSeconds(1));
+                new TransactionExplanations(transactions, offsets, offsets::nowMillis, Duration.ofSeconds(1));
         this.mqtt = new MqttDiagnostics(
                 new MqttDiagnostics.Shards(mqttAdmin::describeShards, mqttAdmin::describeSession),
                 offsets,
                 openTransactions,
                 access,
                 context.calls(),
-                System::currentTimeMillis);
+                offsets::nowMillis);
         this.probe = new CommitProbe(context.controller()::probe, System::nanoTime, CommitProbe.TIMEOUT);
         this.context = context;
         this.groups = groups;

@@ -161,7 +161,7 @@ final class Explanations {
                 .filter(p -> p.move().isPresent())
                 .limit(MAX_PARTITIONS)
                 .forEach(p -> notices.add(moving(image, topic, p)));
-        notices.addAll(DataLossNotices.of(image, topic, partition, MAX_PARTITIONS, System.currentTimeMillis()));
+        notices.addAll(DataLossNotices.of(image, topic, partition, MAX_PARTITIONS, cluster.nowMillis()));
         List<Integer> leaders =
                 all.stream().map(PartitionImage::leader).distinct().toList();
         // A leader without memory or disk space affects a topic whose replicas are all in sync.

@@ -116,7 +116,7 @@ final class HealthCheck {
         listenerNotices();
         Set<Integer> voters = voters(quorum).map(QuorumMember::getNodeId).collect(Collectors.toSet());
         int common = FeatureLevels.common(image, voters);
-        answer.addAllNotices(DataLossNotices.of(image, System.currentTimeMillis()));
+        answer.addAllNotices(DataLossNotices.of(image, cluster.nowMillis()));
         answer.addAllNotices(TieringProblems.notices(image));
         answer.addAllNotices(PendingChangeNotices.of(image, common));
         PendingChangeNotices.ofRecoveredQuorum(image, voters).ifPresent(answer::addNotices);

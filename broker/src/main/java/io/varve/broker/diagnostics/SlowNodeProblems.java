@@ -20,10 +20,11 @@ final class SlowNodeProblems {
     static Stream<ClusterProblem> of(ClusterSnapshot cluster, Supplier<Stream<PartitionImage>> partitions) {
         return cluster.image().brokers().values().stream()
                 .filter(broker -> !broker.isStalled() && SlowReplicas.isSlow(cluster.image(), broker.id()))
-                .map(broker -> RejoinNotices.ofMark(cluster, broker.id(), problem(broker, partitions.get())));
+                .map(broker -> RejoinNotices.ofMark(
+                        cluster, broker.id(), problem(broker, partitions.get(), cluster.nowMillis())));
     }
 
-    private static ClusterProblem problem(BrokerImage broker, Stream<PartitionImage> partitions) {
+    private static ClusterProblem problem(BrokerImage broker, Stream<PartitionImage> partitions, long nowMillis) {
         int id = broker.id();
         List<PartitionImage> hosted =
                 partitions.filter(p -> p.replicas().contains(id)).toList();
@@ -39,7 +40,7 @@ final class SlowNodeProblems {
         String next = "check the " + (slowness.cause() == Cause.DISK ? "disk" : "network") + " of node " + id
                 + ", which rejoins once it is fast again; `varve broker "
                 + (placed == 0 ? "remove " + id + "` decommissions it" : "drain " + id + "` moves its leaderships");
-        long sinceMs = Math.max(0, System.currentTimeMillis() - slowness.sinceMillis());
+        long sinceMs = Math.max(0, nowMillis - slowness.sinceMillis());
         return HealthCheck.problem("BROKER_SLOW", "broker=" + id, message, sinceMs, hosted.size(), next);
     }
 }

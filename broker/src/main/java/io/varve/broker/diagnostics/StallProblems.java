@@ -33,9 +33,9 @@ public final class StallProblems {
     private StallProblems() {}
 
     /** Returns what a node adds to its report. */
-    public static List<ClusterProblem> report(int node, ProgressView view) {
+    public static List<ClusterProblem> report(int node, ProgressView view, long nowMillis) {
         List<ClusterProblem> found = new ArrayList<>();
-        view.stall().ifPresent(stall -> found.add(verdict(stall.nodeId(), stall.mark())));
+        view.stall().ifPresent(stall -> found.add(verdict(stall.nodeId(), stall.mark(), nowMillis)));
         rootWait(view)
                 .ifPresent(wait -> found.add(HealthCheck.problem(
                         reason(wait.cause()),
@@ -87,7 +87,7 @@ public final class StallProblems {
             broker.liveness()
                     .slowness()
                     .filter(Slowness::isStall)
-                    .map(mark -> RejoinNotices.ofMark(cluster, id, verdict(id, mark)))
+                    .map(mark -> RejoinNotices.ofMark(cluster, id, verdict(id, mark, cluster.nowMillis())))
                     .or(() -> reported.stream()
                             .filter(one -> one.getSubject().equals(subject(id)))
                             .findFirst())
@@ -147,8 +147,8 @@ public final class StallProblems {
                 starting.isEmpty() ? NextSteps.forSilentNode(node, error) : NextSteps.AWAIT_START);
     }
 
-    private static ClusterProblem verdict(int node, Slowness mark) {
-        long sinceMs = mark.sinceMillis() == 0 ? UNKNOWN : Math.max(0, System.currentTimeMillis() - mark.sinceMillis());
+    private static ClusterProblem verdict(int node, Slowness mark, long nowMillis) {
+        long sinceMs = mark.sinceMillis() == 0 ? UNKNOWN : Math.max(0, nowMillis - mark.sinceMillis());
         return HealthCheck.problem(
                 VERDICT, subject(node), mark.describe(node), sinceMs, 0, nextStep(node, mark.cause()));
     }

@@ -31,7 +31,7 @@ public final class GroupLagSampler extends Sampler<GroupDescription> {
 
     public GroupLagSampler(LocalGroups local, PartitionQueries offsets) {
         this.local = local;
-        this.lags = new GroupLags(offsets, System::currentTimeMillis);
+        this.lags = new GroupLags(offsets, offsets::nowMillis);
     }
 
     @Override

@@ -74,7 +74,7 @@ public final class GroupOperations {
         this.local = local;
         this.creator = creator;
         this.coordinators = new GroupCalls(local, creator, router);
-        this.lags = new GroupLags(offsets, System::currentTimeMillis);
+        this.lags = new GroupLags(offsets, offsets::nowMillis);
         this.resets = new OffsetResets(coordinators, lookup, offsets);
         this.beyondEnd = new OffsetsBeyondEnd(new ClusterOffsets(coordinators, offsets, calls), System::nanoTime);
         this.queueNames = new QueueNames(coordinators, creator, calls);

@@ -68,4 +68,7 @@ public interface LocalNodeState {
 
     /** Returns the description of this node's certificate and of the CAs that it trusts. */
     NodeCertificate certificate();
+
+    /** Returns the cluster time, in milliseconds since 1970 (K1). */
+    long nowMillis();
 }

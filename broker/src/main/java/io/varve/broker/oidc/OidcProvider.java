@@ -4,6 +4,7 @@ package io.varve.broker.oidc;
 import com.nimbusds.jwt.SignedJWT;
 import io.varve.broker.oidc.OidcException.Kind;
 import io.varve.loop.BoundedPool;
+import io.varve.loop.LoopClock;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -47,7 +48,7 @@ public final class OidcProvider implements AutoCloseable {
 
     /** @throws IOException if the CA file cannot be used */
     public OidcProvider(OidcSettings settings) throws IOException {
-        this(settings, System::currentTimeMillis, System::nanoTime);
+        this(settings, LoopClock.SYSTEM::currentTimeMillis, System::nanoTime);
     }
 
     /**

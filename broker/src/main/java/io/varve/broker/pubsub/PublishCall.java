@@ -60,7 +60,8 @@ final class PublishCall {
                 .topic(topic)
                 .filter(TopicConfigCatalog::isCompacted)
                 .isPresent();
-        this.records = new RoutedRecords(request, token, caller.principal(), needsKeys, System.currentTimeMillis());
+        this.records = new RoutedRecords(
+                request, token, caller.principal(), needsKeys, plane.clock().currentTimeMillis());
         this.retries = new Retries(plane, caller);
     }
 

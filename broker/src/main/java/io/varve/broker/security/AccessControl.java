@@ -3,6 +3,7 @@ package io.varve.broker.security;
 
 import io.varve.broker.oidc.OidcSettings;
 import io.varve.broker.quota.Quotas;
+import io.varve.loop.LoopClock;
 import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.access.AclIndex;
@@ -36,6 +37,7 @@ public final class AccessControl {
     private final Supplier<MetadataImage> image;
     private final AccessMode firstMode;
     private final AuditLog audit;
+    private final LoopClock clock;
     private final OpenCalls calls;
     private final Quotas quotas;
     private final DenialLog refusals;
@@ -43,13 +45,19 @@ public final class AccessControl {
     private volatile AclIndex rules = new AclIndex(SecurityImage.EMPTY);
 
     /** @param firstMode applies until the cluster has set a mode */
-    public AccessControl(Supplier<MetadataImage> image, AccessMode firstMode, AuditLog audit) {
+    public AccessControl(Supplier<MetadataImage> image, AccessMode firstMode, AuditLog audit, LoopClock clock) {
+        this.clock = clock;
         this.image = image;
         this.firstMode = firstMode;
         this.audit = audit;
         this.quotas = new Quotas(image, System::nanoTime);
-        this.refusals = new DenialLog(audit, System::currentTimeMillis);
-        this.calls = new OpenCalls(() -> image.get().security(), System::currentTimeMillis, this::whyRefused);
+        this.refusals = new DenialLog(audit, clock::currentTimeMillis);
+        this.calls = new OpenCalls(() -> image.get().security(), clock::currentTimeMillis, this::whyRefused);
+    }
+
+    /** Returns the time by which tokens expire (K8). */
+    long nowMillis() {
+        return clock.currentTimeMillis();
     }
 
     public AuditLog audit() {

@@ -229,8 +229,13 @@ public final class Caller {
 
     /** Whether the client logged in with a token that has expired since. */
     public boolean hasExpiredToken() {
+        return tokenMillisLeft() <= 0;
+    }
+
+    /** Returns {@link Long#MAX_VALUE} if the client has no token. */
+    long tokenMillisLeft() {
         var token = credential.token();
-        return token != null && System.currentTimeMillis() >= token.expiresMillis();
+        return token == null || control == null ? Long.MAX_VALUE : token.expiresMillis() - control.nowMillis();
     }
 
     /** Whether the name comes from a token or a mapped certificate, and so does not prove that the client is the local user of that name. */

@@ -113,7 +113,7 @@ public final class SingleSignOn {
     /** Returns the milliseconds until the caller's token expires, at least 1; or 0 if the caller has no token. */
     public static long millisLeft(Caller caller) {
         VerifiedToken token = caller.credential().token();
-        return token == null ? 0 : Math.max(1, token.expiresMillis() - System.currentTimeMillis());
+        return token == null ? 0 : Math.max(1, caller.tokenMillisLeft());
     }
 
     private CompletableFuture<Caller> admit(

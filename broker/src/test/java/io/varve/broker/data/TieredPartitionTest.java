@@ -14,6 +14,7 @@ import io.varve.broker.fixture.TestProducer;
 import io.varve.broker.fixture.TestRemoteLogs;
 import io.varve.broker.fixture.TestRemoteLogs.Remote;
 import io.varve.broker.security.Caller;
+import io.varve.loop.Ages;
 import io.varve.loop.Loop;
 import io.varve.proto.v1.Acks;
 import io.varve.proto.v1.ErrorReason;
@@ -105,20 +106,20 @@ class TieredPartitionTest {
     @Test
     void shouldDeleteLocallyOnlyWhatTheClaimedManifestHas() { // O6
         start(10);
-        assertThat(partition.maintain(LATER).join()).isZero();
+        assertThat(partition.maintain(Ages.at(LATER)).join()).isZero();
         assertThat(remote.localExpiredOffset).as("O8: the remote log decides").isEqualTo(10);
 
         remote.upload(6);
         remote.isClaimed = false;
-        assertThat(partition.maintain(LATER).join()).isZero();
+        assertThat(partition.maintain(Ages.at(LATER)).join()).isZero();
         remote.isClaimed = true;
-        assertThat(partition.maintain(1_001).join()).as("too young").isZero();
+        assertThat(partition.maintain(Ages.at(1_001)).join()).as("too young").isZero();
         assertThat(remote.localExpiredOffset).isZero();
-        assertThat(partition.maintain(LATER).join()).isEqualTo(6);
+        assertThat(partition.maintain(Ages.at(LATER)).join()).isEqualTo(6);
 
         remote.logStart = 8; // O8
         assertThat(partition.logStartOffset()).as("local records stay readable").isEqualTo(6);
-        assertThat(partition.maintain(1_001).join()).isEqualTo(8);
+        assertThat(partition.maintain(Ages.at(1_001)).join()).isEqualTo(8);
         assertThat(partition.logStartOffset()).isEqualTo(8);
     }
 
@@ -155,7 +156,7 @@ class TieredPartitionTest {
 
         assertThat(offset(partition.trim(4))).isEqualTo(4);
         assertThat(offset(partition.beginning())).isEqualTo(4);
-        assertThat(partition.maintain(LATER).join()).isEqualTo(10);
+        assertThat(partition.maintain(Ages.at(LATER)).join()).isEqualTo(10);
     }
 
     @Test
@@ -400,11 +401,11 @@ class TieredPartitionTest {
     void shouldComputeTheUploadLagFromTheLog() { // O12
         start(10);
         remote.upload(4);
-        partition.maintain(0).join();
+        partition.maintain(Ages.at(0)).join();
         assertThat(status().lagBytes()).isEqualTo(6L * BATCH);
 
         soon().until(() -> partition
-                .maintain(0)
+                .maintain(Ages.at(0))
                 .thenApply(start -> status().lagMillis() > 0)
                 .join());
 

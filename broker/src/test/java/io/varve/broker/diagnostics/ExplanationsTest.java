@@ -41,7 +41,8 @@ class ExplanationsTest {
             Set.of(1),
             DescribeQuorumResponse.newBuilder().setLeader(1).build(),
             new NodeSurvey(1, Map.of(), Map.of()),
-            true);
+            true,
+            System.currentTimeMillis());
 
     @Test
     void shouldNotCallAPartitionUnderReplicatedForWhatAMoveAdds() {
@@ -112,7 +113,8 @@ class ExplanationsTest {
                 Set.of(1),
                 DescribeQuorumResponse.newBuilder().setLeader(1).build(),
                 new NodeSurvey(1, Map.of(), Map.of()),
-                true);
+                true,
+                System.currentTimeMillis());
         var seen = InspectPartitionResponse.newBuilder()
                 .addReplicas(state.setNodeId(3).setSession(ReplicaSession.REPLICA_SESSION_STREAM))
                 .build();

@@ -446,7 +446,13 @@ class FaultTableTest {
         image.plus(new FeatureRecord(featureLevel));
         commands.forEach(command -> image.apply(MetadataCommand.unfenced(command)));
         var quorum = DescribeQuorumResponse.newBuilder().setLeader(quorumLeader).build();
-        return new ClusterSnapshot(image.get(), Set.copyOf(ALL), quorum, new NodeSurvey(1, reports, errors), true);
+        return new ClusterSnapshot(
+                image.get(),
+                Set.copyOf(ALL),
+                quorum,
+                new NodeSurvey(1, reports, errors),
+                true,
+                System.currentTimeMillis());
     }
 
     private DescribeClusterResponse health() {

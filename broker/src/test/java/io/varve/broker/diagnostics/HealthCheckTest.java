@@ -266,7 +266,8 @@ class HealthCheckTest {
                                 Set.copyOf(ALL),
                                 QuorumDescriptions.describe(quorum, image),
                                 new NodeSurvey(1, reports, Map.of()),
-                                true),
+                                true,
+                                System.currentTimeMillis()),
                         absences)
                 .describe("cluster");
     }

@@ -115,7 +115,8 @@ class HoleProblemsTest {
                 Set.of(1),
                 QuorumDescriptions.describe(quorum, image.get()),
                 new NodeSurvey(1, reports, Map.of()),
-                true);
+                true,
+                System.currentTimeMillis());
     }
 
     private DescribeClusterResponse health() {

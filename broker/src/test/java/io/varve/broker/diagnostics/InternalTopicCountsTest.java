@@ -36,7 +36,8 @@ class InternalTopicCountsTest {
             Set.of(1),
             DescribeQuorumResponse.newBuilder().setLeader(1).build(),
             new NodeSurvey(1, Map.of(), Map.of()),
-            true);
+            true,
+            System.currentTimeMillis());
     private final FencedNodeTracker fenced = new FencedNodeTracker(() -> image, () -> 0);
     private final DescribeClusterResponse health = new HealthCheck(cluster, fenced).describe("id");
 

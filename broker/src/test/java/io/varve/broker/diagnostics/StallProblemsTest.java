@@ -98,13 +98,20 @@ class StallProblemsTest {
         var view = new ProgressView(ProgressView.Contact.CONNECTED, false, waits, stall);
         reports.put(
                 node,
-                WELL.toBuilder().addAllStalls(StallProblems.report(node, view)).build());
+                WELL.toBuilder()
+                        .addAllStalls(StallProblems.report(node, view, System.currentTimeMillis()))
+                        .build());
     }
 
     private List<String> problems() {
         var quorum = DescribeQuorumResponse.newBuilder().setLeader(leader).build();
-        var cluster =
-                new ClusterSnapshot(image, Set.of(1, 2, 3), quorum, new NodeSurvey(1, reports, Map.of()), confirmed);
+        var cluster = new ClusterSnapshot(
+                image,
+                Set.of(1, 2, 3),
+                quorum,
+                new NodeSurvey(1, reports, Map.of()),
+                confirmed,
+                System.currentTimeMillis());
         var health = new HealthCheck(cluster, new FencedNodeTracker(() -> image, () -> 0)).describe("id");
         return health.getProblemsList().stream()
                 .map(problem -> (problem.getReason() + " " + problem.getSubject()).strip())

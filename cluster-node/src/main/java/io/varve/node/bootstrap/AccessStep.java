@@ -103,7 +103,10 @@ final class AccessStep implements NodeStep {
         }
         AuditLog audit = new AuditLog();
         control = new AccessControl(
-                source::image, initial.enforcesAclsFromStart() ? AccessMode.ENFORCE : AccessMode.OFF, audit);
+                source::image,
+                initial.enforcesAclsFromStart() ? AccessMode.ENFORCE : AccessMode.OFF,
+                audit,
+                controller.clock());
         passwords = new Passwords(this::image, audit, System::nanoTime);
         provider = startProvider();
         authentication = new Authentication(
@@ -135,7 +138,7 @@ final class AccessStep implements NodeStep {
             return null;
         }
         try {
-            OidcProvider started = new OidcProvider(settings);
+            OidcProvider started = new OidcProvider(settings, controller.clock()::currentTimeMillis, System::nanoTime);
             started.refreshIfDue();
             timer.every("refreshing the OpenID provider's keys", CHECK_INTERVAL, () -> checkProvider(started));
             timer.every("checking the denials of groups", CHECK_INTERVAL, () -> checkGroupsClaim(settings));

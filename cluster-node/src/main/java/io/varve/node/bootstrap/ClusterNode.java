@@ -79,7 +79,8 @@ public final class ClusterNode implements AutoCloseable {
                 config,
                 openFiles.bound(files, config.storage().directory()),
                 metrics.times()::flushed,
-                threads.watch());
+                threads.watch(),
+                threads.clock().instants());
 
         var peers = new PeerListenerStep(config, addresses, threads, certificate, openFiles);
         var quorum =
@@ -111,6 +112,7 @@ public final class ClusterNode implements AutoCloseable {
         this.listeners = new ListenersStep(base, addresses, services, calls, openFiles.clients());
         List<NodeStep> sequence = new ArrayList<>(List.of(certificate, http, addresses, threads, data, peers));
         sequence.addAll(List.of(new StatusStep(base, push, health), quorum, metadata, controller, registration, push));
+        sequence.add(new ClockStep(base, health));
         sequence.addAll(features.all);
         var latency = new LatencyStep(base, push, tasks, health);
         var progress = new ProgressStep(base, push, latency, health, listeners::progressChanged);
@@ -244,7 +246,8 @@ public final class ClusterNode implements AutoCloseable {
     private void bindMetrics() {
         var scraped = new ScrapedPartitions(
                 partitions.partitions().table(), base.threads().stateMemory());
-        var perPartition = new PartitionMetrics(partitions.partitions().table(), scraped);
+        var perPartition = new PartitionMetrics(
+                partitions.partitions().table(), scraped, base.threads().clock());
         perPartition.bindCounts(metrics.registry());
         metrics.collect(perPartition);
         var replication = new ReplicationMetrics(
@@ -259,6 +262,7 @@ public final class ClusterNode implements AutoCloseable {
         metrics.collect(new StallMetrics(base.nodeId(), base::image, health::progress));
         var gauges = new NodeGauges(metrics.registry());
         gauges.bindTasks(tasks);
+        gauges.bindClock(base.threads().clock());
         CertificateStep certificate = base.access().certificate();
         gauges.bindCertificates(certificate::isExpiring, certificate::secondsLeft);
         gauges.bindDisk(disk, config.storage().directory());

@@ -2,6 +2,7 @@
 package io.varve.node.bootstrap;
 
 import io.varve.broker.diagnostics.NodeProblems;
+import io.varve.loop.LoopClock;
 import io.varve.metadata.Controller;
 import io.varve.metadata.MetadataQuorum;
 import io.varve.metadata.MetadataSource;
@@ -67,6 +68,11 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
         this.metadata = metadata;
     }
 
+    /** Returns the clock that stamps commands. */
+    LoopClock clock() {
+        return threads.clock();
+    }
+
     @Override
     public String name() {
         return "controller";
@@ -87,7 +93,7 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
         metadata.known().listen(newVoters::changed);
         MetadataSource source = metadata.source();
         ControllerClient newClient =
-                ControllerClient.start(threads.watch().loops(), newVoters, source, COMMAND_TIMEOUT, threads.tasks());
+                ControllerClient.start(threads.watchedLoops(), newVoters, source, COMMAND_TIMEOUT, threads.tasks());
         client = newClient;
         controller = new Controller(newClient::execute, source::image, Uuids::random);
     }
@@ -101,7 +107,7 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
         var settings = ControllerSettings.ofSession(membership.sessionTimeout())
                 .with(SlowNodeSettings.ofThreshold(membership.slowThreshold()));
         ControllerLoop loop = ControllerLoop.start(
-                threads.watch().loops(),
+                threads.watchedLoops(),
                 quorum,
                 config.identity().id(),
                 UUID.randomUUID(),

@@ -16,6 +16,7 @@ import io.varve.storage.file.FileStore;
 import io.varve.storage.file.TimedFiles;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.Objects;
 import java.util.concurrent.ExecutorService;
 import java.util.function.LongConsumer;
@@ -32,6 +33,7 @@ final class DataDirectoryStep implements NodeStep {
     private final FileStore files;
     private final ExecutorService io;
     private final ThreadWatch watch;
+    private final InstantSource clock;
     private volatile long lastFlushNanos = System.nanoTime(); // volatile: written by the I/O threads
 
     private @Nullable DataDirectory directory;
@@ -39,8 +41,10 @@ final class DataDirectoryStep implements NodeStep {
     private boolean stoppedCleanly;
 
     /** @param onFlush receives the duration of each flush in nanoseconds */
-    DataDirectoryStep(NodeConfig config, FileStore files, LongConsumer onFlush, ThreadWatch watch) {
+    DataDirectoryStep(
+            NodeConfig config, FileStore files, LongConsumer onFlush, ThreadWatch watch, InstantSource clock) {
         this.watch = watch;
+        this.clock = clock;
         this.config = config;
         this.files = new TimedFiles(files, nanos -> {
             lastFlushNanos = System.nanoTime();
@@ -71,7 +75,9 @@ final class DataDirectoryStep implements NodeStep {
             directory = DataDirectory.open(
                     files,
                     path,
-                    DirectorySettings.of(watch.watchPool(io)).withJournal(journalSettings(config.memory())));
+                    DirectorySettings.of(watch.watchPool(io))
+                            .withClock(clock)
+                            .withJournal(journalSettings(config.memory())));
         } catch (LogException e) {
             throw StorageFailures.toStartFailure(path, e);
         } catch (IOException e) {

@@ -20,7 +20,6 @@ import io.varve.node.metrics.RefusedBatchMetrics;
 import io.varve.node.peer.ForwardGrpcService;
 import io.varve.node.registration.ProducerIdBlocks;
 import io.varve.transport.BufferPool;
-import java.time.InstantSource;
 
 /** Assembles the broker's data plane from the parts of a node. */
 final class DataPlanes {
@@ -32,7 +31,8 @@ final class DataPlanes {
         ThreadsStep threads = base.threads();
         var resources =
                 new DataResources(threads.network().workers(), threads.calls(), threads.codecs(), BufferPool.DEFAULT);
-        var throttle = new ProducerIdThrottle(threads.producerMemory(), InstantSource.system(), resources::schedule);
+        var throttle =
+                new ProducerIdThrottle(threads.producerMemory(), threads.clock().instants(), resources::schedule);
         ProducerIdBlocks blocks = node.producerIds();
         ProducerIds producerIds = new ProducerIds(blocks::next, blocks::retireBelow, throttle::turn);
         base.metadata().source().listen(producerIds);

@@ -61,7 +61,7 @@ final class NodeContext implements FeatureContext {
                 disk,
                 base.config().memory().baseBatchBytes(),
                 BufferPool.DEFAULT,
-                System::nanoTime,
+                base.threads().clock(),
                 base.threads().pace()::committed);
         this.peers =
                 new GrpcPeerCalls(base.nodeId(), node -> base.peers().channels().channel(node, PeerChannels.Use.CALLS));
@@ -74,7 +74,7 @@ final class NodeContext implements FeatureContext {
         this.router = new LeaderRouter(peers, base::image);
         this.state = new ClusterState(
                 () -> base.data().directory().identity().clusterId().toString(),
-                System::currentTimeMillis,
+                clock()::currentTimeMillis,
                 base.config().feature(StateConfig.class).key());
         this.producerIds = new ProducerIdBlocks(() -> {
             BrokerRef self = base.registration().broker();
@@ -109,7 +109,7 @@ final class NodeContext implements FeatureContext {
 
     @Override
     public Loop.Factory loops() {
-        return base.threads().watch().loops();
+        return base.threads().watchedLoops();
     }
 
     @Override

@@ -94,6 +94,11 @@ final class NodeInspector implements LocalNodeState {
     }
 
     @Override
+    public long nowMillis() {
+        return base.threads().clock().currentTimeMillis();
+    }
+
+    @Override
     public Set<Integer> voters() {
         return base.metadata().known().nodes();
     }
@@ -221,7 +226,7 @@ final class NodeInspector implements LocalNodeState {
                         nodeId, base.access().control().quotas().throttled()))
                 .setMetadataAgeMs(metadataAge().orElse(Duration.ZERO).toMillis())
                 .setMetadataStale(metadataAge().isPresent())
-                .addAllStalls(StallProblems.report(nodeId, health.progress()))
+                .addAllStalls(StallProblems.report(nodeId, health.progress(), nowMillis()))
                 .setActiveController(base.controller().isActive());
         base.controller().own().ifPresent(own -> report.putAllMarkLeftMs(own.markLeftMillis()));
         health.warnings()

@@ -115,7 +115,7 @@ final class PartitionsStep implements NodeStep {
                 ReplicaProbe.NONE,
                 base.threads().backlogReads());
         NodePartitions replicas = new NodePartitions(
-                base.threads().watch().loops(),
+                base.threads().watchedLoops(),
                 base.nodeId(),
                 base.data().directory(),
                 runtime,

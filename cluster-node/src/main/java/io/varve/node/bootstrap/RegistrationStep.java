@@ -86,7 +86,7 @@ final class RegistrationStep implements NodeStep {
     @Override
     public void start() throws IOException, InterruptedException, StartFailure {
         BrokerSession started = new BrokerSession(
-                LoopThread.factory(),
+                LoopThread.factory(controller.clock()),
                 controller.voters(),
                 registration(),
                 data.epochs(),

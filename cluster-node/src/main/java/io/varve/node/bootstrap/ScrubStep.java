@@ -14,7 +14,6 @@ import io.varve.node.upkeep.Scrubber;
 import io.varve.replication.BackgroundPace;
 import io.varve.replication.MissingSnapshots;
 import io.varve.storage.LogId;
-import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -56,7 +55,13 @@ final class ScrubStep implements NodeStep {
         LongSupplier rate = () -> ClusterConfigs.of(base.image())
                 .number(base.nodeId(), ClusterConfigCatalog.SCRUB_RATE, config.bytesPerSecond());
         Scrubber starting = new Scrubber(
-                base.data().directory(), config, rate, pace, this::addSnapshot, health, InstantSource.system());
+                base.data().directory(),
+                config,
+                rate,
+                pace,
+                this::addSnapshot,
+                health,
+                base.threads().clock().instants());
         scrubber = starting;
         new NodeGauges(metrics.registry()).bindScrub(starting);
         starting.start(timer);

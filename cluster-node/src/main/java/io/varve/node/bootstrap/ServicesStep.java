@@ -134,7 +134,7 @@ final class ServicesStep implements NodeStep {
 
     private HistoryQueries startHistory(AdminContext context, DataPlane data, GroupLagSampler lags) {
         NodeHistory history = new NodeHistory(
-                System::currentTimeMillis,
+                node.clock()::currentTimeMillis,
                 node.metrics()::traffic,
                 () -> data.topicBytes()
                         .drain(id -> context.image().get().topic(id).isPresent()),

@@ -2,9 +2,12 @@
 package io.varve.node.bootstrap;
 
 import com.google.common.util.concurrent.MoreExecutors;
+import io.varve.loop.Loop;
+import io.varve.loop.LoopClock;
 import io.varve.memory.StateMemory;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
+import io.varve.node.clock.ClusterClock;
 import io.varve.node.config.MemoryPlan;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.feature.NodeStep;
@@ -48,6 +51,7 @@ final class ThreadsStep implements NodeStep {
 
     private final NodeConfig config;
     private final ReadCache readCache;
+    private final ClusterClock clock = new ClusterClock(LoopClock.SYSTEM);
     private final ThreadWatch watch = new ThreadWatch();
     private final NodePush push =
             new NodePush(CatchUps.PLACES, MemoryPlan.CURRENT.livePushBytes(), MemoryPlan.CURRENT.catchUpPushBytes());
@@ -94,7 +98,7 @@ final class ThreadsStep implements NodeStep {
         loops = new LoopGroup(
                 config.threads().partitionLoops(),
                 config.memory().tailCacheBytes(),
-                NetworkLoop.factory(carrying),
+                NetworkLoop.factory(carrying, clock),
                 push);
         coldReads = watchedPool("cold-read", config.threads().coldReads());
         backlogReads = watchedPool("backlog-read", config.threads().coldReads());
@@ -102,7 +106,8 @@ final class ThreadsStep implements NodeStep {
         codecs = ThreadPools.fixed("codec", codecThreads());
         voterNotes = ThreadPools.fixed("voter-note", VOTER_NOTES);
         timer = new SteadyTimer("timer", tasks);
-        timer.every("evicting idle producers", ProducerEviction.INTERVAL, new ProducerEviction(producerMemory)::run);
+        timer.every(
+                "evicting idle producers", ProducerEviction.INTERVAL, new ProducerEviction(producerMemory, clock)::run);
         timer.every("pacing background work", BackgroundPace.INTERVAL, pace::adjust);
     }
 
@@ -132,6 +137,15 @@ final class ThreadsStep implements NodeStep {
     /** Watches the threads without which the node cannot serve its clients or its peers. */
     ThreadWatch watch() {
         return watch;
+    }
+
+    ClusterClock clock() {
+        return clock;
+    }
+
+    /** Returns a factory of watched loops that read the node's clock. */
+    Loop.Factory watchedLoops() {
+        return watch.loops(clock);
     }
 
     NodePush push() {

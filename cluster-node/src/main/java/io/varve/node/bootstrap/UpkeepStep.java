@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.loop.LoopClock;
 import io.varve.memory.StateMemory;
 import io.varve.metadata.image.ClusterConfigCatalog;
 import io.varve.metadata.image.ClusterConfigs;
@@ -18,14 +19,12 @@ import io.varve.node.upkeep.Compactor;
 import io.varve.node.upkeep.DiskForecast;
 import io.varve.node.upkeep.DiskWatch;
 import io.varve.node.upkeep.Erasure;
-import io.varve.node.upkeep.NodeRetentionClock;
 import io.varve.node.upkeep.Upkeep;
 import io.varve.replication.BackgroundPace;
 import io.varve.replication.port.ReplicationCounters;
 import io.varve.storage.LogException;
 import io.varve.storage.file.RealFiles;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +41,7 @@ final class UpkeepStep implements NodeStep {
     private final NodeHealth health;
     private final StateMemory memory;
     private final BackgroundPace pace;
+    private final LoopClock clock;
     private final NodeMetrics metrics;
     private final ReplicationCounters replication;
     private final SteadyTimer timer;
@@ -53,6 +53,7 @@ final class UpkeepStep implements NodeStep {
 
     UpkeepStep(CoreSteps base, PartitionsStep partitions, DiskWatch disk, NodeHealth health, NodeMetrics metrics) {
         this.pace = base.threads().pace();
+        this.clock = base.threads().clock();
         this.metrics = metrics;
         this.replication = base.threads().push().counters();
         this.memory = base.threads().stateMemory();
@@ -73,13 +74,7 @@ final class UpkeepStep implements NodeStep {
 
     @Override
     public void start() throws LogException {
-        Upkeep upkeep = new Upkeep(
-                data.directory(),
-                partitions.partitions().table(),
-                disk,
-                new NodeRetentionClock(
-                        new RealFiles(), data.directory().path(), System::currentTimeMillis, System::nanoTime),
-                replication);
+        Upkeep upkeep = new Upkeep(data.directory(), partitions.partitions().table(), disk, clock, replication);
         // Appends must not begin on a disk that is full already.
         upkeep.checkDisk();
         upkeep.start(timer, config.timers(), config.disk().checkInterval());
@@ -113,8 +108,8 @@ final class UpkeepStep implements NodeStep {
         CompactionConfig compaction = config.timers().compaction();
         LongSupplier rate = () -> ClusterConfigs.of(partitions.image())
                 .number(config.identity().id(), ClusterConfigCatalog.COMPACTION_RATE, compaction.bytesPerSecond());
-        Compactor starting = new Compactor(
-                compaction, rate, partitions.partitions().table(), space, memory, pace, InstantSource.system());
+        Compactor starting =
+                new Compactor(compaction, rate, partitions.partitions().table(), space, memory, pace, clock);
         compactor = starting;
         new NodeGauges(metrics.registry()).bindBackgroundWork(starting, pace);
         Duration interval = compaction.checkInterval();

@@ -14,6 +14,7 @@ import io.varve.coordinator.Coordinator;
 import io.varve.coordinator.CoordinatorLog;
 import io.varve.coordinator.CoordinatorTopic;
 import io.varve.loop.Loop;
+import io.varve.loop.LoopClock;
 import io.varve.memory.StateMemory;
 import io.varve.metadata.Controller;
 import io.varve.metadata.image.MetadataImage;
@@ -48,6 +49,11 @@ public interface FeatureContext {
     }
 
     LeaderRouter router();
+
+    /** Returns the node's clock. A feature must not read the system's wall clock (K1). */
+    default LoopClock clock() {
+        return writer().clock();
+    }
 
     NodeMetrics metrics();
 

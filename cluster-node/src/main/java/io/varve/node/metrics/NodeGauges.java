@@ -4,6 +4,7 @@ package io.varve.node.metrics;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.varve.node.clock.ClusterClock;
 import io.varve.node.logging.NodeLogging;
 import io.varve.node.partition.MetadataFollower;
 import io.varve.node.upkeep.Compactor;
@@ -58,6 +59,17 @@ public final class NodeGauges {
                 "varve.disk.time.left.seconds",
                 "Forecast of the time until the disk reaches disk.watermark.hard.bytes. It is 30 days at most, and without a sustained trend.",
                 forecast::secondsLeft);
+    }
+
+    public void bindClock(ClusterClock clock) {
+        gauge(
+                "varve.clock.offset.seconds",
+                "How far this node's clock is ahead of the cluster time, which a majority of the voters' clocks decides. It is negative if the clock is behind.",
+                () -> clock.offsetMillis() / 1000.0);
+        gauge(
+                "varve.clock.gap.seconds",
+                "The time that does not count towards the age of older data yet, because all clocks jumped or the cluster was down. It falls by one each second.",
+                () -> clock.reading().gapMillis() / 1000.0);
     }
 
     public void bindFlushes(DataDirectory directory) {

@@ -7,6 +7,7 @@ import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import io.varve.loop.LoopClock;
 import io.varve.node.partition.HostedPartition;
 import io.varve.node.partition.PartitionTable;
 import io.varve.replication.Partition;
@@ -22,7 +23,8 @@ import java.util.function.ToDoubleFunction;
  * The numbers that {@code topic describe} prints, under the same names, one row per replica on this node. A row exists only while it is scraped: meters of
  * thousands of idle partitions would take more memory than the partitions. <i>Thread-safe.</i>
  */
-public record PartitionMetrics(PartitionTable table, ScrapedPartitions scraped) implements MultiCollector {
+public record PartitionMetrics(PartitionTable table, ScrapedPartitions scraped, LoopClock clock)
+        implements MultiCollector {
 
     private record Column(String name, String meaning, ToDoubleFunction<Row> number) {}
 
@@ -92,7 +94,7 @@ public record PartitionMetrics(PartitionTable table, ScrapedPartitions scraped) 
                 Labels labels = Labels.of("topic", hosted.topic(), "partition", Integer.toString(hosted.number()));
                 Partition partition = hosted.partition();
                 long oldest = partition.oldestTransactionMillis();
-                double ageSeconds = oldest < 0 ? 0 : Math.max(0, System.currentTimeMillis() - oldest) / 1000.0;
+                double ageSeconds = oldest < 0 ? 0 : Math.max(0, clock.currentTimeMillis() - oldest) / 1000.0;
                 rows.put(labels, new Row(partition.status(), partition.lastStableOffset(), ageSeconds));
             }
         }

@@ -2,6 +2,7 @@
 package io.varve.node.progress;
 
 import io.varve.loop.Loop;
+import io.varve.loop.LoopClock;
 import io.varve.loop.LoopThread;
 import io.varve.metadata.image.Slowness.Cause;
 import io.varve.metadata.progress.LocalWaits;
@@ -158,9 +159,9 @@ public final class ThreadWatch {
     }
 
     /** Returns a factory of watched loops, each on its own thread. */
-    public Loop.Factory loops() {
+    public Loop.Factory loops(LoopClock clock) {
         return (name, endOfTurn, onFailure) -> {
-            Loop loop = LoopThread.factory().open(name, endOfTurn, onFailure);
+            Loop loop = LoopThread.factory(clock).open(name, endOfTurn, onFailure);
             watchLoop(loop::post);
             return loop;
         };

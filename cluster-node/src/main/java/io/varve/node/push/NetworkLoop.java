@@ -3,6 +3,7 @@ package io.varve.node.push;
 
 import io.netty.channel.EventLoop;
 import io.varve.loop.Loop;
+import io.varve.loop.LoopClock;
 import io.varve.transport.EventLoops;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -27,6 +28,7 @@ public final class NetworkLoop implements Loop {
 
     private final String name;
     private final EventLoop loop;
+    private final LoopClock clock;
     private final Runnable endOfTurn;
     private final Consumer<Throwable> onFailure;
     private final MpscUnboundedArrayQueue<Runnable> events = new MpscUnboundedArrayQueue<>(QUEUE_CHUNK);
@@ -34,17 +36,24 @@ public final class NetworkLoop implements Loop {
     private volatile boolean closed; // volatile: any thread closes
     private long busyNanos; // the duration of consecutive iterations; confined to the loop
     private long nowNanos = System.nanoTime(); // confined to the loop, like the next field
-    private long nowMillis = System.currentTimeMillis();
+    private long nowMillis;
 
     /** Returns a factory that assigns loops to the network threads round-robin. */
     public static Factory factory(EventLoops network) {
-        return (name, endOfTurn, onFailure) ->
-                new NetworkLoop(name, network.workers().next(), endOfTurn, onFailure);
+        return factory(network, LoopClock.SYSTEM);
     }
 
-    private NetworkLoop(String name, EventLoop loop, Runnable endOfTurn, Consumer<Throwable> onFailure) {
+    public static Factory factory(EventLoops network, LoopClock clock) {
+        return (name, endOfTurn, onFailure) ->
+                new NetworkLoop(name, network.workers().next(), clock, endOfTurn, onFailure);
+    }
+
+    private NetworkLoop(
+            String name, EventLoop loop, LoopClock clock, Runnable endOfTurn, Consumer<Throwable> onFailure) {
         this.name = name;
         this.loop = loop;
+        this.clock = clock;
+        this.nowMillis = clock.currentTimeMillis();
         this.endOfTurn = endOfTurn;
         this.onFailure = onFailure;
     }
@@ -119,7 +128,7 @@ public final class NetworkLoop implements Loop {
 
     private void turn() {
         nowNanos = System.nanoTime();
-        nowMillis = System.currentTimeMillis();
+        nowMillis = clock.currentTimeMillis();
         try {
             Runnable event;
             for (int i = 0; i < TURN_EVENTS && (event = events.poll()) != null; i++) {
@@ -159,6 +168,11 @@ public final class NetworkLoop implements Loop {
     @Override
     public long nowMillis() {
         return nowMillis;
+    }
+
+    @Override
+    public LoopClock clock() {
+        return clock;
     }
 
     @Override

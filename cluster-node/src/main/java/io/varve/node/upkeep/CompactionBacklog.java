@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.upkeep;
 
+import io.varve.loop.Ages;
 import io.varve.storage.LogId;
 import io.varve.storage.PartitionLog;
 import java.util.HashMap;
@@ -28,7 +29,7 @@ final class CompactionBacklog {
     }
 
     /** Samples the compacted logs, each with the offset below which it may be compacted. It reads no file. */
-    void survey(Map<PartitionLog, Long> stableOffsets, long nowMillis, long nowNanos) {
+    void survey(Map<PartitionLog, Long> stableOffsets, Ages ages, long nowNanos) {
         Map<LogId, Long> current = new HashMap<>();
         long due = 0;
         long appended = 0;
@@ -37,7 +38,7 @@ final class CompactionBacklog {
             long size = log.sizeBytes();
             current.put(log.id(), size);
             appended += Math.max(0, size - sizes.getOrDefault(log.id(), size));
-            due += log.compactionBacklogBytes(nowMillis, entry.getValue());
+            due += log.compactionBacklogBytes(ages, entry.getValue());
         }
         double seconds = (nowNanos - surveyNanos) / 1e9;
         appendedPerSecond = (appendedPerSecond * AVERAGING_SECONDS + appended) / (AVERAGING_SECONDS + seconds);

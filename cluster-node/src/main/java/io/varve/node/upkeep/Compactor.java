@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.upkeep;
 
+import io.varve.loop.LoopClock;
 import io.varve.memory.StateMemory;
 import io.varve.metadata.topic.TopicNames;
 import io.varve.node.config.CompactionConfig;
@@ -18,7 +19,6 @@ import io.varve.storage.LogException.Kind;
 import io.varve.storage.LogId;
 import io.varve.storage.PartitionLog;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -80,7 +80,7 @@ public final class Compactor {
     private final CompactionDisk disk;
     private final StateMemory memory;
     private final BackgroundPace pace;
-    private final InstantSource clock;
+    private final LoopClock clock;
     private final CompactionBacklog backlog = new CompactionBacklog(System.nanoTime());
     private final LongAdder movedBytes = new LongAdder();
     private final CountDownLatch stopped = new CountDownLatch(1);
@@ -95,7 +95,7 @@ public final class Compactor {
             CompactionDisk disk,
             StateMemory memory,
             BackgroundPace pace,
-            InstantSource clock) {
+            LoopClock clock) {
         this.config = config;
         this.bytesPerSecond = bytesPerSecond;
         this.partitions = partitions;
@@ -122,7 +122,7 @@ public final class Compactor {
                 logs.put(hosted.log(), hosted.partition().highWatermark());
             }
         }
-        backlog.survey(logs, clock.millis(), System.nanoTime());
+        backlog.survey(logs, clock.ages(), System.nanoTime());
     }
 
     /**
@@ -229,7 +229,7 @@ public final class Compactor {
                 }
                 long stepBytes = Math.min(MAX_STEP_BYTES, bytesPerSecond.getAsLong() / STEPS_PER_SECOND);
                 long began = System.nanoTime();
-                long bytes = pass.step(stepBytes, clock.millis());
+                long bytes = pass.step(stepBytes, clock.currentTimeMillis());
                 movedBytes.add(bytes);
                 if (began - backlog.surveyNanos() >= SURVEY_NANOS) {
                     survey();
@@ -279,7 +279,7 @@ public final class Compactor {
         long highWatermark = hosted.partition().highWatermark();
         boolean mayBeDue = disk.isFull()
                 ? hosted.log().settings().compaction().enabled() // The log decides when it gets the request.
-                : hosted.log().isCompactionDue(clock.millis(), highWatermark);
+                : hosted.log().isCompactionDue(clock.ages(), highWatermark);
         if (!mayBeDue) {
             return Optional.empty();
         }
@@ -290,7 +290,7 @@ public final class Compactor {
             long[] producerIds = stable.producerIds();
             Arrays.sort(producerIds);
             return new CompactionRequest(
-                            clock.millis(),
+                            clock.ages(),
                             highWatermark,
                             stable.lastStableOffset(),
                             id -> Arrays.binarySearch(producerIds, id) >= 0,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.upkeep;
 
+import io.varve.loop.LoopClock;
 import io.varve.replication.producer.ProducerMemory;
 import java.time.Duration;
 import org.slf4j.Logger;
@@ -14,15 +15,18 @@ public final class ProducerEviction {
     private static final long WARNING_PAUSE_MILLIS = 60_000;
 
     private final ProducerMemory memory;
+    private final LoopClock clock;
     private long reported;
     private long warnedAtMillis;
 
-    public ProducerEviction(ProducerMemory memory) {
+    public ProducerEviction(ProducerMemory memory, LoopClock clock) {
         this.memory = memory;
+        this.clock = clock;
     }
 
     public void run() {
-        long nowMillis = System.currentTimeMillis();
+        long nowMillis = clock.currentTimeMillis();
+        memory.aged(clock.ages());
         memory.tick(nowMillis);
         long early = memory.evictedEarly();
         if (early > reported && Math.abs(nowMillis - warnedAtMillis) >= WARNING_PAUSE_MILLIS) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.upkeep;
 
+import io.varve.loop.Ages;
+import io.varve.loop.LoopClock;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.SteadyTimer.Chore;
 import io.varve.node.config.TimersConfig;
@@ -19,7 +21,7 @@ public record Upkeep(
         DataDirectory directory,
         PartitionTable partitions,
         DiskWatch disk,
-        NodeRetentionClock clock,
+        LoopClock clock,
         ReplicationCounters replication) {
 
     private static final Logger LOG = LoggerFactory.getLogger(Upkeep.class);
@@ -34,7 +36,6 @@ public record Upkeep(
     /** Schedules the tasks. They stop when the timer does. */
     public void start(SteadyTimer timer, TimersConfig intervals, Duration diskCheck) {
         timer.every("disk check", diskCheck, this::checkDisk);
-        clock.readWithoutStoring(); // It advances only between two readings of one process.
         timer.every("retention", FIRST_CHECK, intervals.retentionCheck(), whileOnline(this::maintain));
         FirstSegments firstSegments = new FirstSegments(disk);
         timer.every("freeing a full disk", FULL_DISK_CHECK, whileOnline(() -> freeFullDisk(firstSegments)));
@@ -62,9 +63,9 @@ public record Upkeep(
     }
 
     private void maintain() throws LogException {
-        long nowMillis = clock.read();
+        Ages ages = clock.ages();
         for (HostedPartition hosted : partitions.all()) {
-            var unused = hosted.partition().maintain(nowMillis).whenComplete((start, failure) -> {
+            var unused = hosted.partition().maintain(ages).whenComplete((start, failure) -> {
                 if (failure != null
                         && hosted.log().failure().isEmpty()
                         && hosted.log().damage().isEmpty()) {
@@ -93,7 +94,7 @@ public record Upkeep(
     }
 
     private void deleteStrays() throws LogException {
-        int deleted = directory.deleteStrays(STRAY_AGE);
+        int deleted = directory.deleteStrays(clock.ages().cutoff(STRAY_AGE.toMillis()));
         if (deleted > 0) {
             LOG.info("deleted {} stray logs that were set aside more than a day ago", deleted);
         }

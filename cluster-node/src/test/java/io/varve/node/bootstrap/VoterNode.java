@@ -16,6 +16,7 @@ import io.varve.storage.file.RealFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -37,7 +38,8 @@ final class VoterNode implements AutoCloseable {
     VoterNode(NodeConfig config) {
         var addresses = new AddressesStep(config);
         var threads = new ThreadsStep(config, TaskWatch.NONE);
-        var data = new DataDirectoryStep(config, new RealFiles(), nanos -> {}, new ThreadWatch());
+        var data =
+                new DataDirectoryStep(config, new RealFiles(), nanos -> {}, new ThreadWatch(), InstantSource.system());
         certificate = new CertificateStep(config, new NodeHealth(), TaskWatch.NONE);
         var peers = new PeerListenerStep(
                 config, addresses, threads, certificate, new OpenFiles(DescriptorShares.ofThisProcess()));

@@ -4,6 +4,7 @@ package io.varve.node.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.varve.loop.LoopClock;
 import io.varve.memory.StateMemory;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.node.config.CompactionConfig;
@@ -28,7 +29,6 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -66,7 +66,7 @@ class CompactionOfManyTest {
                     new CompactionDisk(disk, () -> {}),
                     StateMemory.unbounded(),
                     new BackgroundPace(System::nanoTime),
-                    InstantSource.system());
+                    LoopClock.SYSTEM);
 
             timer.every("compaction", Duration.ofMillis(1), compactor::compactDueLogs);
 

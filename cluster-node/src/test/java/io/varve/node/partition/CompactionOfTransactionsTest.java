@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.varve.broker.fixture.SoleNode;
+import io.varve.loop.Ages;
 import io.varve.node.upkeep.Compactor;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
@@ -90,7 +91,7 @@ class CompactionOfTransactionsTest {
         append(abort(7));
         log.roll().join();
         for (int i = 0; i < 2; i++) {
-            CompactionRequest producerExpired = new CompactionRequest(5000, 2, 2, id -> false, 1 << 20);
+            CompactionRequest producerExpired = new CompactionRequest(Ages.at(5000), 2, 2, id -> false, 1 << 20);
             try (CompactionPass pass = log.compaction(producerExpired).orElseThrow()) {
                 while (!pass.isDone()) {
                     pass.step(1 << 20, 5000);

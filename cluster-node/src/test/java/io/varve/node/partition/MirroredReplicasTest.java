@@ -6,6 +6,7 @@ import static io.varve.node.partition.ReplicaSet.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.varve.loop.Ages;
 import io.varve.node.partition.ReplicaSet.Node;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
@@ -161,7 +162,9 @@ class MirroredReplicasTest {
         Node away = replicas.node(3);
         replicas.disconnect(away);
         int epoch = state().leaderEpoch();
-        assertThat(get(leader().maintain(1_000_000))).as("no retention").isZero();
+        assertThat(get(leader().maintain(Ages.at(1_000_000))))
+                .as("no retention")
+                .isZero();
         assertThat(get(leader().trim(1))).isInstanceOf(OffsetAnswer.Refused.class);
 
         assertThat(found(get(leader().trimCopy(FAR, epoch)))).isEqualTo(2);
@@ -183,7 +186,7 @@ class MirroredReplicasTest {
         assertThat(offsets(away)).containsExactly(FAR + 10);
         assertThat(state().lastStableOffset()).isEqualTo(FAR + 11);
         replicas.elect(away, WriteMode.WRITABLE);
-        assertThat(get(leader().maintain(1_000_000)))
+        assertThat(get(leader().maintain(Ages.at(1_000_000))))
                 .as("retention after promotion")
                 .isEqualTo(FAR + 11);
     }

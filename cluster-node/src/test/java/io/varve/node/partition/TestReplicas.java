@@ -3,6 +3,7 @@ package io.varve.node.partition;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.varve.broker.fixture.TestRemoteLogs;
+import io.varve.loop.LoopClock;
 import io.varve.memory.StateMemory;
 import io.varve.node.config.CompactionConfig;
 import io.varve.node.config.DiskConfig;
@@ -27,8 +28,6 @@ import io.varve.storage.PartitionLog;
 import io.varve.storage.file.FileStore;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
@@ -70,7 +69,17 @@ public final class TestReplicas {
                 new CompactionDisk(disk, () -> {}),
                 StateMemory.unbounded(),
                 new BackgroundPace(System::nanoTime),
-                InstantSource.fixed(Instant.ofEpochMilli(nowMillis)));
+                new LoopClock() {
+                    @Override
+                    public long nanoTime() {
+                        return System.nanoTime();
+                    }
+
+                    @Override
+                    public long currentTimeMillis() {
+                        return nowMillis;
+                    }
+                });
     }
 
     /** A stub node with this node epoch; 0 means that it is not registered. */

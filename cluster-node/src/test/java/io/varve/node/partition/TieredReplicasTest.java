@@ -9,6 +9,7 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import io.varve.broker.fixture.TestBatch;
 import io.varve.broker.fixture.TestRemoteLogs;
 import io.varve.broker.fixture.TestRemoteLogs.Remote;
+import io.varve.loop.Ages;
 import io.varve.node.partition.ReplicaSet.Node;
 import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
@@ -84,7 +85,8 @@ class TieredReplicasTest {
     @Test
     void shouldLetAFollowerDeleteOnlyWhatItsLeaderHasDeleted() throws Exception { // O6
         Node follower = replicas.node(2);
-        assertThat(get(follower.partition.maintain(Long.MAX_VALUE / 2))).isZero();
+        assertThat(get(follower.partition.maintain(Ages.at(Long.MAX_VALUE / 2))))
+                .isZero();
 
         replicas.remote.offload(leader(), 6);
         append(1);
@@ -142,8 +144,8 @@ class TieredReplicasTest {
         remote.upload(6);
         remote.uploadedAtMillis = 10;
 
-        assertThat(get(leader().maintain(10))).isZero();
-        assertThat(get(leader().maintain(20))).isEqualTo(6);
+        assertThat(get(leader().maintain(Ages.at(10)))).isZero();
+        assertThat(get(leader().maintain(Ages.at(20)))).isEqualTo(6);
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.varve.broker.fixture.SoleNode;
+import io.varve.loop.LoopClock;
 import io.varve.memory.StateMemory;
 import io.varve.node.config.CompactionConfig;
 import io.varve.node.config.DiskConfig;
@@ -29,7 +30,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -203,6 +203,6 @@ class UrgentCompactionTest {
                 new CompactionDisk(disk, this::measure),
                 StateMemory.unbounded(),
                 new BackgroundPace(System::nanoTime),
-                InstantSource.system());
+                LoopClock.SYSTEM);
     }
 }

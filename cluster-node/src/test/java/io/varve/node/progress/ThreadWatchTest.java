@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.varve.loop.Loop;
+import io.varve.loop.LoopClock;
 import io.varve.metadata.progress.LocalWaits;
 import io.varve.metadata.progress.Wait;
 import java.time.Duration;
@@ -40,7 +41,7 @@ class ThreadWatchTest {
 
     @Test
     void shouldNameABlockedLoop() {
-        try (Loop loop = watch.loops().open("group-loop", () -> {})) {
+        try (Loop loop = watch.loops(LoopClock.SYSTEM).open("group-loop", () -> {})) {
             assertReportedOnlyWhileBlocked(loop::post, "thread group-loop");
         }
     }

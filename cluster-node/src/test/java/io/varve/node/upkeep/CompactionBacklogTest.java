@@ -4,6 +4,7 @@ package io.varve.node.upkeep;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
+import io.varve.loop.Ages;
 import io.varve.storage.LogId;
 import io.varve.storage.PartitionLog;
 import java.lang.reflect.Proxy;
@@ -31,7 +32,7 @@ class CompactionBacklogTest {
         for (int second = 0; second < seconds; second++) {
             sizeBytes += growthPerSecond;
             nowNanos += TimeUnit.SECONDS.toNanos(1);
-            backlog.survey(Map.of(log, 0L), 0, nowNanos);
+            backlog.survey(Map.of(log, 0L), Ages.UNKNOWN, nowNanos);
         }
     }
 

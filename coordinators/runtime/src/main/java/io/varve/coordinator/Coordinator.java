@@ -304,7 +304,7 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
 
         /** Returns the core with its clock set to the start of this turn. */
         ShardCore<M> core() {
-            core.now(shardMillis(), loop.nowMillis());
+            core.now(shardMillis(), loop.nowMillis(), loop.clock().ages());
             return core;
         }
 

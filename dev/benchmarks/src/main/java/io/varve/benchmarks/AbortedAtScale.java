@@ -2,6 +2,7 @@
 package io.varve.benchmarks;
 
 import io.netty.buffer.PooledByteBufAllocator;
+import io.varve.loop.Ages;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
@@ -138,7 +139,7 @@ public final class AbortedAtScale {
             fetch(leader, ReadIsolation.UNCOMMITTED);
             fetch(leader, ReadIsolation.COMMITTED);
             leader.partition()
-                    .maintain(System.currentTimeMillis())
+                    .maintain(Ages.at(System.currentTimeMillis()))
                     .join(); // It waits for the files that are being written.
             heapBytes = usedHeapBytes();
         }

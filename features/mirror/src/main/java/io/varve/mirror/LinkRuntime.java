@@ -63,7 +63,10 @@ final class LinkRuntime {
         this.memory = memory;
         this.account = memory.open(StateShare.PARTITIONS, "mirror link " + link.name());
         this.loop = LoopThread.polling(
-                "mirror-" + link.name(), new SourcePoller(source), failure -> onFailure.accept(this));
+                "mirror-" + link.name(),
+                node.broker().data().clock(),
+                new SourcePoller(source),
+                failure -> onFailure.accept(this));
         this.limits = Limits.of(node.broker());
         var port = new BrokerTaskPort(node, link.name());
         loop.post(() -> {

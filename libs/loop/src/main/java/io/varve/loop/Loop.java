@@ -48,6 +48,21 @@ public interface Loop extends AutoCloseable {
     /** Returns the same time in milliseconds since 1970. Only an event may call it. */
     long nowMillis();
 
+    /** Returns the clock that this loop reads. Only an event may call it. */
+    default LoopClock clock() {
+        return new LoopClock() {
+            @Override
+            public long nanoTime() {
+                return nowNanos();
+            }
+
+            @Override
+            public long currentTimeMillis() {
+                return nowMillis();
+            }
+        };
+    }
+
     /** Throws {@link IllegalStateException} unless it is called from an event of this loop. */
     void assertCurrent();
 

@@ -80,8 +80,8 @@ public final class LoopThread implements Loop {
     }
 
     /** Starts a loop that shares its thread with a network client. What the poller throws is treated as an event's failure. */
-    public static Loop polling(String name, Poller poller, Consumer<Throwable> onFailure) {
-        LoopThread loop = new LoopThread(name, LoopClock.SYSTEM, () -> {}, onFailure, poller);
+    public static Loop polling(String name, LoopClock clock, Poller poller, Consumer<Throwable> onFailure) {
+        LoopThread loop = new LoopThread(name, clock, () -> {}, onFailure, poller);
         loop.thread.start();
         return loop;
     }
@@ -125,6 +125,11 @@ public final class LoopThread implements Loop {
     @Override
     public long nowMillis() {
         return nowMillis;
+    }
+
+    @Override
+    public LoopClock clock() {
+        return clock;
     }
 
     @Override

@@ -31,7 +31,7 @@ class PollingLoopTest {
             }
         };
 
-        try (Loop loop = LoopThread.polling("polling", poller, failure::complete)) {
+        try (Loop loop = LoopThread.polling("polling", LoopClock.SYSTEM, poller, failure::complete)) {
             isPolling.join();
 
             assertThat(CompletableFuture.supplyAsync(

@@ -180,7 +180,11 @@ public final class KafkaListener implements ClientListener {
                 .serve(ApiKeys.ADD_OFFSETS_TO_TXN, 0, 4, new AddOffsetsToTxn(transactions))
                 .serve(ApiKeys.END_TXN, 0, 5, new EndTxn(transactions))
                 .serve(ApiKeys.DESCRIBE_TRANSACTIONS, 0, 0, new DescribeTransactions(transactions))
-                .serve(ApiKeys.LIST_TRANSACTIONS, 0, 2, new ListTransactions(transactions))
+                .serve(
+                        ApiKeys.LIST_TRANSACTIONS,
+                        0,
+                        2,
+                        new ListTransactions(transactions, broker.data().clock()))
                 .serve(ApiKeys.WRITE_TXN_MARKERS, 1, 2, new WriteTxnMarkers(transactions));
     }
 

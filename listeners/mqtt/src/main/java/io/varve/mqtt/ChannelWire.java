@@ -38,6 +38,7 @@ final class ChannelWire extends ChannelInboundHandlerAdapter implements Wire {
 
     private final Channel channel;
     private final @Nullable WebSocketStream webSocket;
+    private final Devices devices;
     private final ConnectionCore core;
     private InetSocketAddress remote;
     private List<X509Certificate> certificates = List.of();
@@ -47,6 +48,7 @@ final class ChannelWire extends ChannelInboundHandlerAdapter implements Wire {
         this.channel = channel;
         this.remote = (InetSocketAddress) channel.remoteAddress();
         this.webSocket = webSocket;
+        this.devices = devices;
         this.core = new ConnectionCore(this, policy, devices);
     }
 
@@ -185,7 +187,7 @@ final class ChannelWire extends ChannelInboundHandlerAdapter implements Wire {
 
     @Override
     public long wallMillis() {
-        return System.currentTimeMillis();
+        return devices.nowMillis();
     }
 
     /** One read per turn, of the size that the core allows. */

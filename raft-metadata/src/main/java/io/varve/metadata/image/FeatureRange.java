@@ -91,6 +91,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on, every node obeys the cluster config {@code delete.topic.enable}. */
     public static final int DELETION_SWITCH = 14;
 
+    /** From this level on, nodes take the time from a majority of the voters' clocks (K2). */
+    public static final int CLUSTER_TIME = 14;
+
     /** The levels that this release supports. */
     public static final FeatureRange SUPPORTED = new FeatureRange(1, FULL_DISKS);
 

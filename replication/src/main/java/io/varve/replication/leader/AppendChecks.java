@@ -117,14 +117,21 @@ final class AppendChecks {
             return null;
         }
         long timestamp = chunk.maxTimestamp();
-        String problem = settings.timestamps().problem(timestamp, nowMillis);
+        String problem = problem(settings.timestamps(), timestamp, nowMillis);
         if (problem == null) {
             timestamp = BatchHeader.baseTimestamp(chunk.nioBuffer(), 0);
-            problem = settings.timestamps().problem(timestamp, nowMillis);
+            problem = problem(settings.timestamps(), timestamp, nowMillis);
         }
         return problem == null
                 ? null
                 : new AppendResult.Rejected(RejectReason.INVALID_TIMESTAMP, epoch.withPartition(problem), timestamp);
+    }
+
+    /** K8: a timestamp is refused only if it is out of bounds for every time that could be the right one. */
+    private @Nullable String problem(TimestampBounds bounds, long timestamp, long nowMillis) {
+        return bounds.problem(timestamp, nowMillis) == null
+                ? null
+                : bounds.problem(timestamp, epoch.port.nearestMillis(timestamp, nowMillis));
     }
 
     static SequenceVerdict sequenceOf(Append append, ProducerStates producers) {

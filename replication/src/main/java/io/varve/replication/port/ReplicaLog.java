@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.port;
 
+import io.varve.loop.Ages;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.storage.Chunk;
 import io.varve.storage.EpochEntry;
@@ -155,7 +156,7 @@ public interface ReplicaLog {
     void moveStart(long offset, long highWatermark, boolean durably, Done done);
 
     /** Advances the log start offset as {@link #moveStart} does, as far as the topic's retention allows. */
-    void retain(long nowMillis, long highWatermark, Done done);
+    void retain(Ages ages, long highWatermark, Done done);
 
     /** Stores the current log start offset on disk (P45). */
     void checkpointStart(Done done);

@@ -29,6 +29,11 @@ public interface ReplicaPort {
      */
     long nextSession();
 
+    /** Returns the time nearest to a producer's timestamp that could be the right one, given that the turn began at {@code nowMillis} (K8). */
+    default long nearestMillis(long timestampMillis, long nowMillis) {
+        return nowMillis;
+    }
+
     /** Returns the budgets and counters that all leaders of this node share. */
     NodePush push();
 

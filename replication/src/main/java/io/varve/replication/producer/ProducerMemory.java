@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.producer;
 
+import io.varve.loop.Ages;
 import io.varve.memory.StateMemory;
 import io.varve.memory.StateShare;
 import io.varve.record.Sizes;
@@ -53,6 +54,7 @@ public final class ProducerMemory {
     private volatile long evictedIdle; // volatile: written under this lock, read for metrics
     private volatile long evictedEarly; // volatile: as above
     private long tickMillis; // guarded by this
+    private long idleBeforeMillis = Long.MAX_VALUE; // guarded by this
     private long pausedUntilMillis; // guarded by this
     private long pausedAboveFreeBytes; // guarded by this
 
@@ -73,6 +75,11 @@ public final class ProducerMemory {
         this.minIdleMillis = minIdle.toMillis();
         this.overdraftBytes = Math.max(MIB, pool.limitBytes() / 16);
         this.turnover = new ProducerTurnover(minIdleMillis);
+    }
+
+    /** Keeps a jump of the clock from making producers look idle (K7). The node calls it before each {@link #tick}. */
+    public synchronized void aged(Ages ages) {
+        idleBeforeMillis = ages.cutoff(minIdleMillis);
     }
 
     /** Restores the headroom that other shares have taken. The node calls it several times a second. */
@@ -158,7 +165,7 @@ public final class ProducerMemory {
     }
 
     private void evictIdle(long bytes, long nowMillis) { // holds this
-        long seenBefore = nowMillis - minIdleMillis; // P57
+        long seenBefore = Math.min(nowMillis - minIdleMillis, idleBeforeMillis); // P57
         long missing = bytes;
         for (Rank rank : List.of(Rank.TRANSACTION_ENDED, Rank.IDEMPOTENT)) {
             Freed freed = evict(

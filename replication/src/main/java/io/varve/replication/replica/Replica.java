@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.replica;
 
+import io.varve.loop.Ages;
 import io.varve.record.CoordinatorPosition;
 import io.varve.replication.Append;
 import io.varve.replication.AppendCompletion;
@@ -276,16 +277,16 @@ public final class Replica {
      * Expires the producers that have been idle for {@code idleMillis}, which is far longer than any delivery timeout (P41). A follower
      * waits twice as long, so that it never knows less than the leader that it may replace.
      */
-    public void expireProducers(long nowMillis, long idleMillis) {
-        event(() -> roles.expireProducers(nowMillis, idleMillis));
+    public void expireProducers(Ages ages, long idleMillis) {
+        event(() -> roles.expireProducers(ages, idleMillis));
     }
 
     /** Deletes the records below the high watermark that are past the topic's retention. Only a leader does this. */
-    public void retain(long nowMillis, StartMoved moved) {
+    public void retain(Ages ages, StartMoved moved) {
         if (current.leader != null && current.leader.mode() == WriteMode.MIRROR && !log.spansStore()) { // X12, O20
             moved.moved(log.logStartOffset());
         } else if (current.leader != null) {
-            event(() -> roles.startMoves().retain(nowMillis, roles.highWatermark(), moved));
+            event(() -> roles.startMoves().retain(ages, roles.highWatermark(), moved));
         } else {
             moved.refused(refusal(), refusalMessage());
         }

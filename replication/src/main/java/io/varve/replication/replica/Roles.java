@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.replica;
 
+import io.varve.loop.Ages;
 import io.varve.replication.DiskShortage;
 import io.varve.replication.InvariantException;
 import io.varve.replication.RejectReason;
@@ -369,9 +370,9 @@ final class Roles {
                 || (current.leader != null && current.leader.isWaiting());
     }
 
-    void expireProducers(long nowMillis, long idleMillis) {
+    void expireProducers(Ages ages, long idleMillis) {
         if (producers.areValid() && (current.leader != null || current.role == Role.FOLLOWING)) {
-            producers.states().expire(nowMillis - (current.leader != null ? idleMillis : 2 * idleMillis));
+            producers.states().expire(ages.cutoff(current.leader != null ? idleMillis : 2 * idleMillis));
         }
     }
 

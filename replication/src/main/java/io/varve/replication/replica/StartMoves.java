@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.replica;
 
+import io.varve.loop.Ages;
 import io.varve.replication.RejectReason;
 import io.varve.replication.StartMoved;
 import io.varve.replication.follower.Follower;
@@ -76,8 +77,8 @@ final class StartMoves {
                 new Move(moved, false));
     }
 
-    void retain(long nowMillis, long highWatermark, StartMoved moved) {
-        log.retain(nowMillis, highWatermark, new Move(moved, false));
+    void retain(Ages ages, long highWatermark, StartMoved moved) {
+        log.retain(ages, highWatermark, new Move(moved, false));
     }
 
     private final class Move implements ReplicaLog.Done {

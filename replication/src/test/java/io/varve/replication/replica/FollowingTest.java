@@ -6,6 +6,7 @@ import static io.varve.replication.replica.ReplicaRig.batch;
 import static io.varve.replication.replica.ReplicaRig.placed;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.loop.Ages;
 import io.varve.replication.Role;
 import io.varve.replication.TestBatches;
 import io.varve.replication.producer.ProducerStates;
@@ -368,9 +369,9 @@ class FollowingTest extends FollowerFixture {
             rig.write();
         }
         assertThat(rig.replica.producers().orElseThrow().size()).isEqualTo(kept + 1);
-        rig.replica.expireProducers(rig.now + 200, 100);
+        rig.replica.expireProducers(Ages.at(rig.now + 200), 100);
         assertThat(rig.replica.producers().orElseThrow().size()).isEqualTo(kept + 1);
-        rig.replica.expireProducers(rig.now + 201, 100);
+        rig.replica.expireProducers(Ages.at(rig.now + 201), 100);
         assertThat(rig.replica.producers().orElseThrow().size()).isEqualTo(kept);
         rig.metadata(1, 1);
     }

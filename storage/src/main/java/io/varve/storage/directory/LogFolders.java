@@ -11,7 +11,6 @@ import io.varve.storage.segment.SetAsideLog;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -119,12 +118,11 @@ final class LogFolders {
         }
     }
 
-    int deleteStrays(Duration age) throws LogException {
-        long limit = clock.millis() - age.toMillis();
+    int deleteStrays(long beforeMillis) throws LogException {
         int count = 0;
         try {
             for (MovedLog each : setAside(STRAY)) {
-                if (each.millis < limit) {
+                if (each.millis < beforeMillis) {
                     deleteFolder(logs.resolve(each.name));
                     count++;
                 }

@@ -21,7 +21,6 @@ import io.varve.storage.segment.SegmentedLog;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -260,8 +259,8 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     }
 
     @Override
-    public int deleteStrays(Duration age) throws LogException {
-        return folders.deleteStrays(age);
+    public int deleteStrays(long beforeMillis) throws LogException {
+        return folders.deleteStrays(beforeMillis);
     }
 
     @Override

@@ -65,8 +65,10 @@ record CompactionMark(long compactedTo, long tombstoneHorizon, long firstTombsto
             next.remove(0);
         }
         int size = next.size();
+        // After the clock was set back, a pass that always replaced the last one would let no tombstone expire.
         boolean close = size > 1
-                && next.get(size - 1).atMillis - next.get(size - 2).atMillis < retentionMillis / PASSES_PER_RETENTION;
+                && Math.abs(next.get(size - 1).atMillis - next.get(size - 2).atMillis)
+                        < retentionMillis / PASSES_PER_RETENTION;
         if (close || size == MAX_PASSES) {
             next.remove(size - 1);
         }

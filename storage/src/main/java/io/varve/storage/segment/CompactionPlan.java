@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.segment;
 
+import io.varve.loop.Ages;
 import io.varve.storage.CompactionRequest;
 import io.varve.storage.CompactionSettings;
 import io.varve.storage.LogException;
@@ -49,16 +50,16 @@ record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil, l
     /** Returns the plan of the requested pass, or empty if no pass is due. */
     static Optional<CompactionPlan> find(LogState state, CompactionRequest request) {
         long stableOffset = Math.min(request.lastStableOffset(), request.highWatermark());
-        return find(state, request.nowMillis(), stableOffset, request.space().isFull(), request.horizonMax());
+        return find(state, request.ages(), stableOffset, request.space().isFull(), request.horizonMax());
     }
 
     /** Returns the plan of the next pass on a disk that is not full, or empty if no pass is due. */
-    static Optional<CompactionPlan> find(LogState state, long now, long stableOffset) {
-        return find(state, now, stableOffset, false, Long.MAX_VALUE);
+    static Optional<CompactionPlan> find(LogState state, Ages ages, long stableOffset) {
+        return find(state, ages, stableOffset, false, Long.MAX_VALUE);
     }
 
     private static Optional<CompactionPlan> find(
-            LogState state, long now, long stableOffset, boolean isDiskFull, long horizonMax) {
+            LogState state, Ages ages, long stableOffset, boolean isDiskFull, long horizonMax) {
         CompactionSettings settings = state.settings().compaction();
         CompactionMark mark = state.compaction.mark();
         if (!settings.enabled()
@@ -71,7 +72,7 @@ record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil, l
         long dirtyBytes = 0;
         boolean overdue = false;
         for (Segment segment : state.segments().sealed()) {
-            boolean young = settings.minLagMillis() > 0 && now - segment.timestampBound() < settings.minLagMillis();
+            boolean young = settings.minLagMillis() > 0 && ages.of(segment.timestampBound()) < settings.minLagMillis();
             if (segment.endOffset() > Math.min(stableOffset, state.offsets.flushedEnd()) || young) {
                 break;
             }
@@ -80,12 +81,14 @@ record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil, l
                 cleanBytes += segment.sizeBytes();
             } else {
                 dirtyBytes += segment.sizeBytes();
-                overdue |= segment.newestTimestamp() >= 0 && now - segment.newestTimestamp() > settings.maxLagMillis();
+                overdue |= segment.newestTimestamp() >= 0
+                        && ages.nowMillis() - segment.newestTimestamp() > settings.maxLagMillis();
             }
         }
         double minDirtyRatio = isDiskFull ? 0 : settings.minDirtyRatio(); // H16
         boolean dirtyEnough = dirtyBytes > 0 && dirtyBytes >= minDirtyRatio * ((double) cleanBytes + dirtyBytes);
         long until = clean.isEmpty() ? 0 : clean.get(clean.size() - 1).endOffset();
+        long now = ages.nowFor(settings.deleteRetentionMillis()); // K7
         boolean hasExpired =
                 now >= state.markersDueMillis || mark.hasExpiredTombstone(now, settings.deleteRetentionMillis());
         if (clean.isEmpty() || !(dirtyEnough || overdue || (hasExpired && horizonMax >= until))) { // H12

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.segment;
 
+import io.varve.loop.Ages;
 import io.varve.storage.CompactionPass;
 import io.varve.storage.CompactionReport;
 import io.varve.storage.CompactionRequest;
@@ -57,6 +58,7 @@ final class LogCompaction implements CompactionPass {
     private final KeySearch keys;
     private final int truncationStamp;
     private final long horizonMax;
+    private final Ages ages;
     private Phase phase = Phase.PRODUCERS;
     private @Nullable LogRewrite rewrite;
     private long headerBytesRead;
@@ -75,6 +77,7 @@ final class LogCompaction implements CompactionPass {
         this.changes = changes;
         this.plan = plan;
         space = request.space();
+        ages = request.ages();
         horizonMax = request.horizonMax();
         truncationStamp = state.offsets.truncationStamp();
         mark = state.compaction.mark();
@@ -143,7 +146,14 @@ final class LogCompaction implements CompactionPass {
     private void findKeys(long maxBytes, long nowMillis) throws IOException {
         if (keys.advance(maxBytes)) {
             var rules = new SegmentFilter.Rules(
-                    keys.endOffset(), producers, outcomes, mark, nowMillis, retentionMillis(), horizonMax);
+                    keys.endOffset(),
+                    producers,
+                    outcomes,
+                    mark,
+                    nowMillis,
+                    ages.nowFor(retentionMillis()),
+                    retentionMillis(),
+                    horizonMax);
             rewrite = new LogRewrite(state, writer, reads, plan.segments(), rules, keys, space);
             phase = Phase.REWRITE;
         }

@@ -82,7 +82,7 @@ final class LogRewrite implements AutoCloseable {
         remaining.removeIf(segment -> segment.baseOffset() >= rules.endOffset());
         supersededInProbe = keys.superseded();
         supersededInWrite = keys.superseded();
-        markers = new MarkerExpiry(rules.mark().compactedTo(), rules.retention());
+        markers = new MarkerExpiry(rules.mark().compactedTo(), rules.retention(), rules.expiryMillis());
     }
 
     /** Continues until about {@code maxBytes} were read and written, or a swap has to wait. Returns whether all segments are done. */

@@ -19,21 +19,26 @@ import org.jspecify.annotations.Nullable;
 final class MarkerExpiry {
     private final long compactedEndOffset;
     private final long retentionMillis;
+    private final long expiryMillis;
 
     /** For each producer whose current transaction had records before this pass, whether any of them remain. */
     private final Map<Long, Boolean> recordsRemain = new HashMap<>();
 
     private long latestHorizonMillis = TransactionMarker.NO_DELETE_HORIZON;
 
-    /** @param compactedEndOffset how far the finished passes of this replica have reached */
-    MarkerExpiry(long compactedEndOffset, long retentionMillis) {
+    /**
+     * @param compactedEndOffset how far the finished passes of this replica have reached
+     * @param expiryMillis the time that is compared with the horizons
+     */
+    MarkerExpiry(long compactedEndOffset, long retentionMillis, long expiryMillis) {
+        this.expiryMillis = expiryMillis;
         this.compactedEndOffset = compactedEndOffset;
         this.retentionMillis = retentionMillis;
     }
 
     /** Returns an independent copy, with which a segment can be tried out. */
     MarkerExpiry copy() {
-        MarkerExpiry copy = new MarkerExpiry(compactedEndOffset, retentionMillis);
+        MarkerExpiry copy = new MarkerExpiry(compactedEndOffset, retentionMillis, expiryMillis);
         copy.recordsRemain.putAll(recordsRemain);
         copy.latestHorizonMillis = latestHorizonMillis;
         return copy;
@@ -66,7 +71,7 @@ final class MarkerExpiry {
             return TransactionMarker.withDeleteHorizon(batch, at, horizonMillis);
         }
         // A replay relies on the second condition: it ignores the open transactions of a snapshot below that offset.
-        if (nowMillis >= horizonMillis && BatchHeader.baseOffset(batch, at) < compactedEndOffset) {
+        if (expiryMillis >= horizonMillis && BatchHeader.baseOffset(batch, at) < compactedEndOffset) {
             return mayRemove ? null : unchanged;
         }
         latestHorizonMillis = Math.max(latestHorizonMillis, horizonMillis);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.segment;
 
+import io.varve.loop.Ages;
 import io.varve.storage.LogException;
 import io.varve.storage.LogSettings;
-import io.varve.storage.RetentionClock;
 import io.varve.storage.file.StoreFile;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +34,7 @@ final class Retention {
     private volatile ActiveSince activeSince = ActiveSince.UNKNOWN; // volatile: read by the thread that stores it
     private volatile FirstRetained firstRetained = FirstRetained.NOTHING; // volatile: used by any caller of start()
 
-    /** The first reading of the {@link RetentionClock} at which the active segment had records. It outlasts a restart (H22). */
+    /** The first reading of the clock at which the active segment had records. It outlasts a restart (H22). */
     record ActiveSince(long baseOffset, long millis) {
         static final ActiveSince UNKNOWN = new ActiveSince(NOT_SEEN, 0);
     }
@@ -99,7 +99,7 @@ final class Retention {
     }
 
     private long ageByClock(Segment active, long nowMillis) {
-        if (nowMillis == RetentionClock.NO_TIME) {
+        if (nowMillis == 0) {
             return 0;
         }
         ActiveSince since = activeSince;
@@ -119,14 +119,14 @@ final class Retention {
     }
 
     /** Returns the log start offset that retention calls for. */
-    long start(long nowMillis, long highWatermark, long limitBytes, long limitMillis) throws LogException {
+    long start(Ages ages, long highWatermark, long limitBytes, long limitMillis) throws LogException {
         state.health.requireReadable();
         // Read before the segments, which are published first.
         long end = Math.min(highWatermark, state.offsets.writtenEnd());
         Segments segments = state.segments();
         long start = Math.max(state.offsets.start(), startBySize(segments, end, limitBytes));
         // What the size limit retains may have expired.
-        return startByTime(segments, start, end, nowMillis, limitMillis);
+        return startByTime(segments, start, end, ages, limitMillis);
     }
 
     private long startBySize(Segments segments, long end, long limit) {
@@ -145,9 +145,8 @@ final class Retention {
         return start;
     }
 
-    private long startByTime(Segments segments, long logStart, long end, long nowMillis, long limit)
-            throws LogException {
-        long cutoff = nowMillis - limit;
+    private long startByTime(Segments segments, long logStart, long end, Ages ages, long limit) throws LogException {
+        long cutoff = ages.cutoff(limit); // K7
         long start = logStart;
         int truncationStamp = state.offsets.truncationStamp();
         if (limit == LogSettings.UNLIMITED || cutoff <= 0) {

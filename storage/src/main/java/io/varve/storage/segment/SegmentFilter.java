@@ -21,6 +21,7 @@ final class SegmentFilter {
     /**
      * The inputs that decide whether a record is retained.
      *
+     * @param expiryMillis the time by which tombstones and markers expire, which is earlier than {@code nowMillis} after a gap (K7)
      * @param horizonMax a tombstone or marker whose removal needs a higher tombstone horizon stays, whatever its age
      */
     record Rules(
@@ -29,10 +30,11 @@ final class SegmentFilter {
             TransactionOutcomes outcomes,
             CompactionMark mark,
             long nowMillis,
+            long expiryMillis,
             long retention,
             long horizonMax) {
         Rules withoutExpiry() {
-            return new Rules(endOffset, producers, outcomes, mark, nowMillis, retention, 0);
+            return new Rules(endOffset, producers, outcomes, mark, nowMillis, expiryMillis, retention, 0);
         }
     }
 
@@ -156,7 +158,7 @@ final class SegmentFilter {
         boolean expired = !superseded
                 && offset < rules.horizonMax
                 && record.isTombstone()
-                && rules.mark.isTombstoneExpired(offset, rules.nowMillis, rules.retention);
+                && rules.mark.isTombstoneExpired(offset, rules.expiryMillis, rules.retention);
         if (expired) {
             removedTombstonesEnd = Math.max(removedTombstonesEnd, offset + 1);
         }

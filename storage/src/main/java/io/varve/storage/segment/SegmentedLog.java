@@ -3,6 +3,7 @@ package io.varve.storage.segment;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.varve.loop.Ages;
 import io.varve.storage.AbortedFiles;
 import io.varve.storage.BatchVisitor;
 import io.varve.storage.Chunk;
@@ -303,8 +304,8 @@ public final class SegmentedLog implements PartitionLog {
     }
 
     @Override
-    public long retentionStart(long nowMillis, long endOffset, long limitBytes, long limitMillis) throws LogException {
-        return retention.start(nowMillis, endOffset, limitBytes, limitMillis);
+    public long retentionStart(Ages ages, long endOffset, long limitBytes, long limitMillis) throws LogException {
+        return retention.start(ages, endOffset, limitBytes, limitMillis);
     }
 
     @Override
@@ -392,14 +393,14 @@ public final class SegmentedLog implements PartitionLog {
     }
 
     @Override
-    public boolean isCompactionDue(long nowMillis, long stableOffset) {
+    public boolean isCompactionDue(Ages ages, long stableOffset) {
         CompactionPlan.verifyTimes(state, reads);
-        return CompactionPlan.find(state, nowMillis, stableOffset).isPresent();
+        return CompactionPlan.find(state, ages, stableOffset).isPresent();
     }
 
     @Override
-    public long compactionBacklogBytes(long nowMillis, long stableOffset) {
-        return CompactionPlan.find(state, nowMillis, stableOffset)
+    public long compactionBacklogBytes(Ages ages, long stableOffset) {
+        return CompactionPlan.find(state, ages, stableOffset)
                 .map(CompactionPlan::dirtyBytes)
                 .orElse(0L);
     }

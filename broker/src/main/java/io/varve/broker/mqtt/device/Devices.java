@@ -75,7 +75,7 @@ public final class Devices {
         this.image = image;
         this.observer = observer;
         this.connections = new Semaphore(limits.connections());
-        this.systemTopics = new SystemTopics(sessions, observer);
+        this.systemTopics = new SystemTopics(sessions, observer, data.clock());
         this.produceBudget = data.budget(MemoryBudget.Kind.PRODUCE);
         this.input = new DeviceBuffers(produceBudget, data.limits(), limits.packetBytes());
         this.output = new DeviceBuffers(data.budget(MemoryBudget.Kind.READ), data.limits(), limits.packetBytes());
@@ -88,6 +88,11 @@ public final class Devices {
             List<X509Certificate> certificates,
             @Nullable String user,
             @Nullable ByteString password) {}
+
+    /** Returns the time with which messages are stamped, in milliseconds since 1970. */
+    public long nowMillis() {
+        return data.clock().currentTimeMillis();
+    }
 
     public DeviceLimits limits() {
         return limits;

@@ -4,6 +4,7 @@ package io.varve.broker.mqtt.device;
 import com.google.protobuf.ByteString;
 import io.varve.broker.security.Caller;
 import io.varve.broker.security.ClientText;
+import io.varve.loop.LoopClock;
 import io.varve.mqttcoordinator.device.DeviceConnection;
 import io.varve.mqttcoordinator.device.FromDevice;
 import io.varve.mqttcoordinator.device.ReasonCodes;
@@ -31,12 +32,14 @@ final class SystemTopics {
 
     private final DeviceSessions sessions;
     private final DeviceObserver observer;
+    private final LoopClock clock;
     private final long startNanos = System.nanoTime();
     private @Nullable DeviceConnection publisher; // guarded by this, like the next two
     private int unanswered;
     private int unansweredBytes;
 
-    SystemTopics(DeviceSessions sessions, DeviceObserver observer) {
+    SystemTopics(DeviceSessions sessions, DeviceObserver observer, LoopClock clock) {
+        this.clock = clock;
         this.sessions = sessions;
         this.observer = observer;
     }
@@ -118,10 +121,10 @@ final class SystemTopics {
         }
     }
 
-    private static MqttMessage.Builder message(String topic, String payload) {
+    private MqttMessage.Builder message(String topic, String payload) {
         return MqttMessage.newBuilder()
                 .setTopic(topic)
                 .setPayload(ByteString.copyFromUtf8(payload))
-                .setTimestampMs(System.currentTimeMillis());
+                .setTimestampMs(clock.currentTimeMillis());
     }
 }

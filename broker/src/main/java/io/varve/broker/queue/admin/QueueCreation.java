@@ -188,7 +188,7 @@ final class QueueCreation {
         if (read.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
-        long nowMillis = System.currentTimeMillis();
+        long nowMillis = cluster.offsets().nowMillis();
         List<OffsetQuery> queries = read.stream()
                 .flatMap(topic -> topic.partitions().stream()
                         .map(one -> StartOffsets.query(config, topic.name(), one.partition(), nowMillis)))

@@ -259,7 +259,7 @@ record QueueDescriptions(QueueCluster cluster) {
         return cluster.offsets()
                 .find(queries, QueueCluster.queryTimeout(caller))
                 .thenApply(found -> {
-                    long nowMillis = System.currentTimeMillis();
+                    long nowMillis = cluster.offsets().nowMillis();
                     for (int i = 0; i < found.size(); i++) {
                         OffsetResult oldest = found.get(i);
                         if (!oldest.hasError() && oldest.getTimestampMs() >= 0) {

@@ -137,7 +137,7 @@ public final class DeadLetterWriter {
             var target = DeadLetterTarget.ofBatch(
                     image.get(), source.queue(), batch, plane.writer().maxBatchBytes(Long.MAX_VALUE));
             DeadLetter.Source letters = letters(source, target);
-            Encoder encoder = new Encoder(letters, target, all);
+            Encoder encoder = new Encoder(letters, target, all, plane.clock().currentTimeMillis());
             return read(letters, all, encoder).thenCompose(done -> append(target, batch, encoder.build(batch)));
         });
     }
@@ -304,12 +304,13 @@ public final class DeadLetterWriter {
     private static final class Encoder implements OriginalReader.Sink {
         private final DeadLetter.Source letters;
         private final BatchBuilder builder;
-        private final long nowMillis = System.currentTimeMillis(); // Retention would delete an old timestamp at once.
+        private final long nowMillis; // Retention would delete an old timestamp at once.
 
         /** What is left after the headers of all remaining records. */
         private long spareBytes;
 
-        Encoder(DeadLetter.Source letters, DeadLetterTarget target, List<DeadRecord> records) {
+        Encoder(DeadLetter.Source letters, DeadLetterTarget target, List<DeadRecord> records, long nowMillis) {
+            this.nowMillis = nowMillis;
             long headersBytes =
                     records.stream().mapToLong(letters::headersBytes).sum();
             target.requireRoom(headersBytes);

@@ -7,6 +7,7 @@ import io.varve.broker.error.Futures;
 import io.varve.coordinator.CoordinatorLog;
 import io.varve.coordinator.core.Done;
 import io.varve.loop.Loop;
+import io.varve.loop.LoopClock;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.internal.v1.AdministerQueueStateRequest;
 import io.varve.proto.internal.v1.AdministerQueueStateResponse;
@@ -39,6 +40,7 @@ public final class LocalQueueStates {
     private final QueueCoordinator coordinator;
     private final InternalTopic topic;
     private final Executor calls;
+    private final LoopClock clock;
 
     /**
      * @param logs wraps a partition of the coordinator's topic that this node leads
@@ -49,7 +51,9 @@ public final class LocalQueueStates {
             int self,
             Supplier<MetadataImage> image,
             Function<Partition, CoordinatorLog> logs,
-            Executor calls) {
+            Executor calls,
+            LoopClock clock) {
+        this.clock = clock;
         this.coordinator = coordinator;
         this.topic = new InternalTopic(coordinator.runtime(), self, image, logs);
         this.calls = calls;
@@ -128,11 +132,11 @@ public final class LocalQueueStates {
                 .toList());
     }
 
-    private static void summarize(
+    private void summarize(
             AdministerQueueStateRequest request,
             List<StoredPartition> stored,
             AdministerQueueStateResponse.Builder response) {
-        long nowMillis = System.currentTimeMillis();
+        long nowMillis = clock.currentTimeMillis();
         long bytesLeft = request.getProgressBytes();
         for (StoredPartition partition : stored) {
             var progress = request.hasProgressBytes() ? QueueProgress.of(partition, bytesLeft) : QueueProgress.NONE;

@@ -12,6 +12,7 @@ import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestImage;
 import io.varve.broker.fixture.TestPeers;
 import io.varve.broker.peer.LeaderRouter;
+import io.varve.loop.LoopClock;
 import io.varve.loop.LoopThread;
 import io.varve.memory.StateMemory;
 import io.varve.metadata.Controller;
@@ -55,14 +56,14 @@ class QueueStateCallsTest {
     private final QueueCoordinator own = coordinator();
     private final QueueCoordinator other = coordinator();
     private final LocalQueueStates remote =
-            new LocalQueueStates(other, 2, image, partition -> new DiscardingLog(), Runnable::run);
+            new LocalQueueStates(other, 2, image, partition -> new DiscardingLog(), Runnable::run, LoopClock.SYSTEM);
     private final TestPeers peers = new TestPeers();
     private final LeaderRouter router = new LeaderRouter(peers, image);
     private final QueueStateCalls calls = calls(1 << 20);
 
     private QueueStateCalls calls(int maxBatchBytes) {
         return new QueueStateCalls(
-                new LocalQueueStates(own, 1, image, partition -> new DiscardingLog(), Runnable::run),
+                new LocalQueueStates(own, 1, image, partition -> new DiscardingLog(), Runnable::run, LoopClock.SYSTEM),
                 router,
                 new InternalTopicCreator(
                         QueueStates.TOPIC,

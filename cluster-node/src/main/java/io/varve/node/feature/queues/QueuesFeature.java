@@ -52,7 +52,8 @@ public final class QueuesFeature implements Feature.WithTopic {
     public void start() {
         coordinator =
                 new QueueCoordinator(QueueStates.Limits.DEFAULT, node.memory(), node.loops(), FeatureContext::failed);
-        states = new LocalQueueStates(coordinator, node.nodeId(), node::image, FeatureContext::log, node.calls());
+        states = new LocalQueueStates(
+                coordinator, node.nodeId(), node::image, FeatureContext::log, node.calls(), node.clock());
     }
 
     @Override

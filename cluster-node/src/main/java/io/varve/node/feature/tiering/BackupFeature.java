@@ -9,11 +9,9 @@ import io.varve.grpc.call.ServiceBinder;
 import io.varve.loop.Loop;
 import io.varve.node.feature.Feature;
 import io.varve.node.feature.FeatureContext;
-import io.varve.node.upkeep.NodeRetentionClock;
 import io.varve.proto.internal.v1.BackupServiceGrpc;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.RemoteServiceGrpc;
-import io.varve.storage.file.RealFiles;
 import io.varve.tiering.backup.BackupAdmin;
 import io.varve.tiering.backup.BackupSettings;
 import io.varve.tiering.backup.Backups;
@@ -87,16 +85,11 @@ public final class BackupFeature implements Feature {
         }
         Loop loop = tiering.loop();
         RemoteConfig config = node.config().feature(RemoteConfig.class);
-        // The upkeep's instance belongs to its thread, and is read too rarely.
-        var clock = new NodeRetentionClock(
-                new RealFiles(), node.config().storage().directory(), System::currentTimeMillis, System::nanoTime);
-        clock.readWithoutStoring(); // The clock measures elapsed time only from its first reading.
         var port = new BrokerBackupPort(
                 Objects.requireNonNull(broker),
                 node.controller(),
                 node.writer(),
                 node::isActiveController,
-                clock::readWithoutStoring,
                 tiering.uploads());
         backups = new Backups(
                 loop,

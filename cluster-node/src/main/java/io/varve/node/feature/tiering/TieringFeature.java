@@ -156,7 +156,7 @@ public final class TieringFeature implements Feature {
             if (isStopped) {
                 throw ClusterStoreCheck.unavailable("node " + node.nodeId() + " is stopping, so try another node");
             }
-            Loop loop = LoopThread.factory().open("tiering", () -> {});
+            Loop loop = LoopThread.factory(node.clock()).open("tiering", () -> {});
             var settings = TieringSettings.of(MemoryPlan.CURRENT.uploadBytes(), config.uploadInterval());
             known = new Running(
                     loop,

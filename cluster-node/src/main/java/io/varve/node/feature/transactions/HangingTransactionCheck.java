@@ -3,6 +3,7 @@ package io.varve.node.feature.transactions;
 
 import io.varve.broker.checkpoint.NamedPartition;
 import io.varve.broker.diagnostics.NodeProblems;
+import io.varve.loop.Ages;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.node.health.NodeHealth;
 import java.time.Duration;
@@ -19,10 +20,10 @@ public record HangingTransactionCheck(NodeHealth health, Duration maxTimeout) {
      *
      * @param startMillis for each led partition that has an open transaction, when its oldest one began
      */
-    public void update(Map<NamedPartition, Long> startMillis, MetadataImage image, long nowMillis) {
+    public void update(Map<NamedPartition, Long> startMillis, MetadataImage image, Ages ages) {
         long limitMillis = maxTimeout.plus(GRACE).toMillis();
         List<Map.Entry<NamedPartition, Long>> hanging = startMillis.entrySet().stream()
-                .filter(one -> nowMillis - one.getValue() > limitMillis)
+                .filter(one -> ages.of(one.getValue()) > limitMillis)
                 .filter(one -> image.topic(one.getKey().topic())
                         .filter(topic -> topic.mode().isMirror())
                         .isEmpty())
@@ -37,7 +38,7 @@ public record HangingTransactionCheck(NodeHealth health, Duration maxTimeout) {
                 NodeProblems.HANGING_TRANSACTION,
                 "a transaction has blocked the committed readers of "
                         + hanging.get(0).getKey() + " for "
-                        + (nowMillis - hanging.get(0).getValue()) / 1000 + " s, although the longest timeout is "
+                        + ages.of(hanging.get(0).getValue()) / 1000 + " s, although the longest timeout is "
                         + maxTimeout.toSeconds() + " s"
                         + (hanging.size() == 1 ? "" : "; " + hanging.size() + " partitions are affected"));
     }

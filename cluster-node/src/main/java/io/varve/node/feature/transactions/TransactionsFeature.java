@@ -85,7 +85,8 @@ public final class TransactionsFeature implements Feature.WithTopic {
         node.every(
                 "checking for hanging transactions",
                 HANGING_CHECK,
-                () -> check.update(oldestTransactions(), node.image(), System.currentTimeMillis()));
+                () -> check.update(
+                        oldestTransactions(), node.image(), node.clock().ages()));
     }
 
     @Override

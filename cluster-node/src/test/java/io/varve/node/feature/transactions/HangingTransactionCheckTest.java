@@ -4,6 +4,7 @@ package io.varve.node.feature.transactions;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.broker.checkpoint.NamedPartition;
+import io.varve.loop.Ages;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord;
 import io.varve.metadata.image.TopicMode;
@@ -31,17 +32,17 @@ class HangingTransactionCheckTest {
     void shouldWarnFromFiveMinutesAfterTheLongestTimeoutUntilTheTransactionEnds() {
         var open = Map.of(orders(0), 1_000L, orders(3), 0L, orders(4), 300_000L);
 
-        check.update(open, IMAGE, 360_000);
+        check.update(open, IMAGE, Ages.at(360_000));
         assertThat(health.warnings()).isEmpty();
 
-        check.update(open, IMAGE, 400_000);
+        check.update(open, IMAGE, Ages.at(400_000));
         assertThat(health.warnings()).singleElement().satisfies(warning -> {
             assertThat(warning.reason()).isEqualTo("HANGING_TRANSACTION");
             assertThat(warning.message()).contains("orders:3 for 400 s", "timeout is 60 s", "2 partitions");
         });
         assertThat(health.isReady()).isTrue();
 
-        check.update(Map.of(), IMAGE, 400_000);
+        check.update(Map.of(), IMAGE, Ages.at(400_000));
         assertThat(health.warnings()).isEmpty();
     }
 
@@ -49,10 +50,13 @@ class HangingTransactionCheckTest {
     void shouldLeaveOutAMirrorButNotADemotedTopic() {
         var open = Map.of(orders(0), 0L);
 
-        check.update(open, IMAGE.plus(new MetadataRecord.TopicModeRecord(ID, TopicMode.mirror("old", ID, 1))), 400_000);
+        check.update(
+                open,
+                IMAGE.plus(new MetadataRecord.TopicModeRecord(ID, TopicMode.mirror("old", ID, 1))),
+                Ages.at(400_000));
         assertThat(health.warnings()).isEmpty();
 
-        check.update(open, IMAGE.plus(new MetadataRecord.TopicModeRecord(ID, TopicMode.readOnly(1))), 400_000);
+        check.update(open, IMAGE.plus(new MetadataRecord.TopicModeRecord(ID, TopicMode.readOnly(1))), Ages.at(400_000));
         assertThat(health.warnings()).hasSize(1);
     }
 }

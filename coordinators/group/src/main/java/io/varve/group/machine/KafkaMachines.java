@@ -111,7 +111,7 @@ public final class KafkaMachines {
                                 new GroupCoordinatorShard.Builder(config, groupConfigs)
                                         .withLogContext(new LogContext("[" + of + "] "))
                                         .withSnapshotRegistry(snapshots)
-                                        .withTime(timers)
+                                        .withTime(timers.forOffsetRetention(config.offsetsRetentionMs()))
                                         .withTimer(timers)
                                         .withExecutor(timers)
                                         .withCoordinatorMetrics(metrics)

@@ -20,6 +20,9 @@ final class KafkaTimers implements Time, CoordinatorTimer<CoordinatorRecord>, Co
     private static final long RETRY_MILLIS = 500;
     private static final String TASK = "task ";
 
+    /** Kafka's key for the timer that deletes expired offsets. */
+    private static final String OFFSET_EXPIRY = "expire-group-metadata";
+
     /** Turns the result of a timer's operation into a step. */
     interface Steps {
         Step<Done> of(String key, long delayMillis, CoordinatorResult<Void, CoordinatorRecord> result);
@@ -27,6 +30,8 @@ final class KafkaTimers implements Time, CoordinatorTimer<CoordinatorRecord>, Co
 
     private final Timers timers;
     private final Steps steps;
+    private long offsetRetentionMillis;
+    private boolean isExpiringOffsets;
 
     KafkaTimers(Timers timers, Steps steps) {
         this.timers = timers;
@@ -35,9 +40,16 @@ final class KafkaTimers implements Time, CoordinatorTimer<CoordinatorRecord>, Co
 
     // ---- the clock
 
+    /** Returns this clock, for a state machine that keeps idle groups' offsets this long. */
+    Time forOffsetRetention(long millis) {
+        offsetRetentionMillis = millis;
+        return this;
+    }
+
+    /** Kafka reads one clock both to stamp and to expire, but offsets must expire by their age (K7). */
     @Override
     public long milliseconds() {
-        return timers.wallMillis();
+        return isExpiringOffsets ? timers.ages().nowFor(offsetRetentionMillis) : timers.wallMillis();
     }
 
     @Override
@@ -75,7 +87,16 @@ final class KafkaTimers implements Time, CoordinatorTimer<CoordinatorRecord>, Co
                 key,
                 unit.toMillis(delay),
                 retry ? unit.toMillis(retryBackoff) : -1,
-                () -> steps.of(key, unit.toMillis(delay), operation.generateRecords()));
+                () -> steps.of(key, unit.toMillis(delay), run(key, operation)));
+    }
+
+    private CoordinatorResult<Void, CoordinatorRecord> run(String key, TimeoutOperation<CoordinatorRecord> operation) {
+        isExpiringOffsets = key.equals(OFFSET_EXPIRY);
+        try {
+            return operation.generateRecords();
+        } finally {
+            isExpiringOffsets = false;
+        }
     }
 
     @Override

@@ -73,4 +73,9 @@ public final class Cores {
     public long wallMillis() {
         return loop.nowMillis();
     }
+
+    /** Returns the age of a timestamp, by which stored state is deleted (K7). */
+    public long ageMillis(long timestampMillis) {
+        return loop.clock().ages().of(timestampMillis);
+    }
 }

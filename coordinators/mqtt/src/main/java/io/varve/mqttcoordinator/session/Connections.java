@@ -230,13 +230,29 @@ final class Connections {
     private void onDeadline(Session session) {
         StoredConnection stored = requireNonNull(session.connection);
         long offlineMillis = Math.max(0, shard.cores.wallMillis() - stored.getDisconnectedAtMs());
-        if (offlineMillis >= stored.getExpirySeconds() * 1000) {
+        if (lifeLeftMillis(stored) <= 0) {
             end(session);
         } else if (stored.hasWill() && !isHeld(stored) && offlineMillis >= stored.getWillDelaySeconds() * 1000) {
             shard.wills.publish(stored.getWillId(), stored.getWill());
             update(session, stored.toBuilder().clearWill().build());
+        } else {
+            update(session, stored);
         }
         shard.writer.commit(session, () -> {});
+    }
+
+    private long lifeLeftMillis(StoredConnection stored) {
+        return stored.getExpirySeconds() * 1000 - shard.cores.ageMillis(stored.getDisconnectedAtMs()); // K7
+    }
+
+    /** After a gap, a session outlasts its deadline. It is checked again when it could have expired at double speed (K5). */
+    private long deadlineMillis(StoredConnection stored) {
+        long end = Math.max(
+                stored.getDisconnectedAtMs() + stored.getExpirySeconds() * 1000,
+                shard.cores.wallMillis() + Math.floorDiv(lifeLeftMillis(stored) + 1, 2));
+        return stored.hasWill()
+                ? Math.min(end, stored.getDisconnectedAtMs() + stored.getWillDelaySeconds() * 1000)
+                : end;
     }
 
     /** Ends a session that has no connection. */
@@ -286,10 +302,7 @@ final class Connections {
         session.deadlineMillis = Long.MAX_VALUE;
         boolean waits = next != null && isHeld(next) && (next.hasWill() || next.getConnectedAtSource()); // M15
         if (next != null && !next.hasConnection() && !next.getGroup() && !waits) {
-            long seconds = next.hasWill()
-                    ? Math.min(next.getWillDelaySeconds(), next.getExpirySeconds())
-                    : next.getExpirySeconds();
-            session.deadlineMillis = next.getDisconnectedAtMs() + seconds * 1000;
+            session.deadlineMillis = deadlineMillis(next);
             byDeadline.add(session);
         }
     }
@@ -303,6 +316,8 @@ final class Connections {
                 if (stored.getDisconnectedAtMs() > now) {
                     update(session, stored.toBuilder().setDisconnectedAtMs(now).build());
                     shard.writer.changed(session);
+                } else if (session.deadlineMillis > deadlineMillis(stored)) {
+                    update(session, stored);
                 }
             }
         }

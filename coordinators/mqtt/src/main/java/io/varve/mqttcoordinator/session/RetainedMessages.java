@@ -169,11 +169,17 @@ final class RetainedMessages {
         return route != null && route.publisherOrder();
     }
 
+    /** After a jump of the clock, a message that is no longer delivered stays until it has its age (K7, K8). */
+    private boolean hasOutlived(MqttMessage message) {
+        return message.hasExpirySeconds()
+                && shard.cores.ageMillis(message.getTimestampMs()) > message.getExpirySeconds() * 1000;
+    }
+
     List<Entry> takeChanges() {
         if (shard.cores.steadyMillis() - sweepMillis >= 60_000) {
             sweepMillis = shard.cores.steadyMillis();
             for (LoggedMessage expired : messages.values().stream()
-                    .filter(one -> shard.isExpired(one.getMessage()))
+                    .filter(one -> hasOutlived(one.getMessage()))
                     .toList()) {
                 delete(expired.getMessage().getTopic());
             }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.coordinator.core;
 
+import io.varve.loop.Ages;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
@@ -81,8 +82,13 @@ public final class ShardCore<M extends StateMachine> {
     }
 
     /** Sets the clock. Call it before every event. */
+    public void now(long steadyMillis, long wallMillis, Ages ages) {
+        timers.now(steadyMillis, wallMillis, ages);
+    }
+
+    /** Sets a clock that has no gaps. */
     public void now(long steadyMillis, long wallMillis) {
-        timers.now(steadyMillis, wallMillis);
+        now(steadyMillis, wallMillis, Ages.at(wallMillis));
     }
 
     /** Returns when {@link #fireTimers} next has work, or {@link Long#MAX_VALUE} if no timer is set. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.coordinator.core;
 
+import io.varve.loop.Ages;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -33,10 +34,12 @@ public final class Timers {
     private final NavigableSet<Timer> byTime = new TreeSet<>();
     private long nowMillis;
     private long wallMillis;
+    private Ages ages = Ages.UNKNOWN;
     private long numbers;
     private @Nullable List<Change> changes; // not null while an operation runs
 
-    void now(long steadyMillis, long clockMillis) {
+    void now(long steadyMillis, long clockMillis, Ages current) {
+        ages = current;
         nowMillis = steadyMillis;
         wallMillis = clockMillis;
     }
@@ -49,6 +52,11 @@ public final class Timers {
     /** Returns the time since the Unix epoch. */
     public long wallMillis() {
         return wallMillis;
+    }
+
+    /** Returns the ages by which idle state is deleted (K7). */
+    public Ages ages() {
+        return ages;
     }
 
     /**

@@ -131,7 +131,7 @@ public final class TransactionMachine implements StateMachine {
                     .orElseThrow(() -> new CoordinatorException(Refusals.tooManyIds(id, settings.idsPerShard()))));
         } else if (!memory.admit(IdState.idleBytes(id))) {
             // Some applications take a new id for every transaction, and would stop for days if no id made way.
-            records.add(idleIds(timers.wallMillis() - REPLACEABLE_IDLE_MILLIS)
+            records.add(idleIds(timers.ages().cutoff(REPLACEABLE_IDLE_MILLIS))
                     .findFirst()
                     .orElseThrow(() -> new CoordinatorException(memory.refusal(
                             "transactional id " + id + " cannot be created", "reuse transactional ids"))));
@@ -396,7 +396,7 @@ public final class TransactionMachine implements StateMachine {
     private void scheduleExpiry(long delayMillis) {
         timers.set(EXPIRY_TIMER, delayMillis, RETRY_MILLIS, () -> {
             List<IdRecord> expired = idleIds(
-                            timers.wallMillis() - settings.idExpiry().toMillis())
+                            timers.ages().cutoff(settings.idExpiry().toMillis()))
                     .limit(EXPIRED_PER_STEP)
                     .toList();
             scheduleExpiry(

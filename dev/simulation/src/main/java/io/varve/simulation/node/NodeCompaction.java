@@ -56,7 +56,8 @@ final class NodeCompaction {
         List<HostedReplica> due = node.replicas().watch().all().stream()
                 .filter(replica -> replica.log().settings().compaction().enabled())
                 .filter(replica -> replica.log()
-                        .isCompactionDue(loop.nowMillis(), replica.partition().highWatermark()))
+                        .isCompactionDue(
+                                loop.clock().ages(), replica.partition().highWatermark()))
                 .toList();
         if (due.isEmpty()) {
             pause();
@@ -72,7 +73,7 @@ final class NodeCompaction {
 
     private void begin(HostedReplica replica, long highWatermark, StableLog stable) {
         var request = new CompactionRequest(
-                loop.nowMillis(),
+                loop.clock().ages(),
                 highWatermark,
                 stable.lastStableOffset(),
                 id -> Arrays.stream(stable.producerIds()).anyMatch(known -> known == id),

@@ -95,7 +95,7 @@ final class NodeLinks {
         this.fetcherHost = new Fetcher.Host(
                 node.nodeId(),
                 (topicId, partition) -> node.partition(new LogId(topicId, partition)),
-                new PartitionWriter(OPEN, FETCH.maxBatchBytes(), ReplicaWatch.HEAP, loop::nowNanos, bytes -> {}),
+                new PartitionWriter(OPEN, FETCH.maxBatchBytes(), ReplicaWatch.HEAP, loop.clock(), bytes -> {}),
                 OPEN,
                 control.controller()::mirror,
                 Share::new);

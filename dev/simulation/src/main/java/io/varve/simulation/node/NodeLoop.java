@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.node;
 
+import io.varve.loop.LoopClock;
 import io.varve.simulation.engine.NodeProcess;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +31,20 @@ final class NodeLoop {
 
     long nowNanos() {
         return process.clock().nowNanos();
+    }
+
+    LoopClock clock() {
+        return new LoopClock() {
+            @Override
+            public long nanoTime() {
+                return nowNanos();
+            }
+
+            @Override
+            public long currentTimeMillis() {
+                return process.clock().wallMillis();
+            }
+        };
     }
 
     /** Nothing of it runs any more. */

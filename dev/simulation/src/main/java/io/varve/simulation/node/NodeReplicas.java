@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.node;
 
+import io.varve.loop.Ages;
 import io.varve.loop.Loop;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.stream.MetadataUpdate;
@@ -144,7 +145,7 @@ final class NodeReplicas implements NodeFacts, PartitionEvents {
     }
 
     /** What a node does from time to time: retention; and what a person asks for now and then. */
-    void maintain(long nowMillis, SimRandom random) {
+    void maintain(Ages ages, SimRandom random) {
         for (HostedReplica each : watch.all()) {
             Partition partition = each.partition();
             boolean isKept = isTiering // Its scenario has an operator for trims.
@@ -160,7 +161,7 @@ final class NodeReplicas implements NodeFacts, PartitionEvents {
                         .thenAccept(answer -> watch.trimAnswered(partition.id(), answer));
             } else {
                 // H19: the scrubber replaces the snapshots that faults have prevented or damaged.
-                var unused = partition.maintain(nowMillis).thenCompose(start -> partition.addMissingSnapshot(0));
+                var unused = partition.maintain(ages).thenCompose(start -> partition.addMissingSnapshot(0));
             }
         }
     }

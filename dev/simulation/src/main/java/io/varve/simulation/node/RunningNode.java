@@ -38,7 +38,6 @@ import io.varve.storage.DirectorySettings;
 import io.varve.storage.LogException;
 import io.varve.storage.LogId;
 import io.varve.storage.LogSettings;
-import io.varve.storage.RetentionClock;
 import io.varve.storage.file.FileStore;
 import java.io.IOException;
 import java.time.Duration;
@@ -96,7 +95,6 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
     private final ControlPlane control;
     private final FrontDoor front;
     private final NodeGroups groups;
-    private final RetentionClock retentionClock = new RetentionClock(RetentionClock.UNKNOWN);
     private long bytesInFlight; // when somebody last looked
     private boolean stopping;
     private boolean marked;
@@ -201,9 +199,8 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
     }
 
     private void maintain() {
-        long nowMillis = retentionClock.read(process.clock().wallMillis(), loop.nowNanos());
         if (directory.failure().isEmpty()) {
-            replicas.maintain(nowMillis, host.random());
+            replicas.maintain(loop.clock().ages(), host.random());
         }
     }
 

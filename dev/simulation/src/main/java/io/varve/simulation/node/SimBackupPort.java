@@ -34,7 +34,6 @@ import io.varve.replication.RejectReason;
 import io.varve.simulation.tiering.CutChecks;
 import io.varve.storage.Chunk;
 import io.varve.storage.LogId;
-import io.varve.storage.RetentionClock;
 import io.varve.tiering.backup.BackupPort;
 import io.varve.tiering.check.ClusterUploads;
 import io.varve.tiering.core.Tiering;
@@ -58,7 +57,6 @@ final class SimBackupPort implements BackupPort {
     private final CheckpointCalls groups;
     private final ClusterUploads uploads;
     private final ClusterState state;
-    private final RetentionClock retentionClock = new RetentionClock(RetentionClock.UNKNOWN);
     private int cuts;
 
     SimBackupPort(RunningNode node, ControlPlane control, LeaderRouter router, Loop loop, Tiering tiering) {
@@ -89,11 +87,6 @@ final class SimBackupPort implements BackupPort {
     @Override
     public boolean isActiveController() {
         return control.isActive();
-    }
-
-    @Override
-    public long retentionMillis() {
-        return retentionClock.read(loop.nowMillis(), loop.nowNanos());
     }
 
     @Override

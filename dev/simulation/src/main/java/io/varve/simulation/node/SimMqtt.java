@@ -64,7 +64,8 @@ final class SimMqtt {
         PartitionLogs logs = new PartitionLogs(
                 (topicId, partition) -> node.partition(new LogId(topicId, partition)),
                 node.replicas()::heard,
-                new PartitionWriter(OPEN, BATCH_BYTES, ReplicaWatch.HEAP, node.loop()::nowNanos, nanos -> {}),
+                new PartitionWriter(
+                        OPEN, BATCH_BYTES, ReplicaWatch.HEAP, node.loop().clock(), nanos -> {}),
                 convert -> node.loop().post("convert", convert),
                 parse -> node.loop().post("parse", parse));
         MqttNode cores = new MqttNode(

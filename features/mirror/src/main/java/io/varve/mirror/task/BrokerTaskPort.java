@@ -8,6 +8,7 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.security.Caller;
 import io.varve.broker.state.ClusterState;
+import io.varve.loop.Ages;
 import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.command.CommandBody.TopicToCreate;
 import io.varve.metadata.command.MirrorCommand;
@@ -110,12 +111,12 @@ public record BrokerTaskPort(TaskContext node, String link) implements TaskPort 
 
     @Override
     public CompletableFuture<List<Long>> retainedFrom(List<NamedPartition> partitions) {
-        long nowMillis = System.currentTimeMillis();
+        Ages ages = node.clock().ages();
         var byTime = find(partitions, (partition, query) -> {
             long retentionMillis = retention(partition, TopicConfigCatalog.RETENTION_MS);
-            return retentionMillis < 0 || retentionMillis >= nowMillis
+            return retentionMillis < 0 || ages.cutoff(retentionMillis) <= 0
                     ? query.setBeginning(true)
-                    : query.setTimestampMs(nowMillis - retentionMillis);
+                    : query.setTimestampMs(ages.cutoff(retentionMillis));
         });
         return new LeaderStates(node).read(partitions).thenCombine(byTime, (states, young) -> {
             List<Long> kept = new ArrayList<>();

@@ -43,7 +43,8 @@ record LinkStatus(TaskCalls calls, boolean keepsLastLag) {
                 return new Described(description.build(), true);
             }
             var error = BrokerException.errorOf(failure);
-            var stored = LinkDescriptions.stored(node.image(), link, System.currentTimeMillis())
+            var stored = LinkDescriptions.stored(
+                            node.image(), link, node.clock().currentTimeMillis())
                     .addErrors(Findings.of(NODE_UNAVAILABLE, "", error.getMessage(), error.getHint()));
             return new Described(stored.build(), false);
         });

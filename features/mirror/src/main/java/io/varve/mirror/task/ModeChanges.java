@@ -111,7 +111,8 @@ record ModeChanges(TaskCalls calls) {
             return CompletableFuture.completedFuture(response);
         }
         boolean isUndo = request.getUndo();
-        var command = new MirrorCommand.SetReadOnly(List.copyOf(topics.values()), !isUndo, System.currentTimeMillis());
+        var command = new MirrorCommand.SetReadOnly(
+                List.copyOf(topics.values()), !isUndo, calls.node.clock().currentTimeMillis());
         return submit.apply(command)
                 .thenCompose(done -> isUndo
                         ? awaitWritable(caller, topics.keySet())

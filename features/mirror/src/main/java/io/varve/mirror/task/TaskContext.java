@@ -7,6 +7,7 @@ import io.varve.broker.error.Futures;
 import io.varve.broker.peer.LeaderRouter;
 import io.varve.broker.peer.LeaderRouter.Route;
 import io.varve.group.GroupSettings;
+import io.varve.loop.LoopClock;
 import io.varve.metadata.Controller;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
@@ -36,6 +37,10 @@ public record TaskContext(
 
     MetadataImage image() {
         return broker.image().get();
+    }
+
+    LoopClock clock() {
+        return broker.data().clock();
     }
 
     LeaderRouter router() {

@@ -39,9 +39,6 @@ public interface BackupPort {
     /** Two nodes may believe this at the same time. */
     boolean isActiveController();
 
-    /** Returns the time of the node's {@code RetentionClock}. */
-    long retentionMillis();
-
     /** Asks the leaders for offsets. */
     CompletableFuture<List<Long>> offsets(List<OffsetQuery> queries);
 

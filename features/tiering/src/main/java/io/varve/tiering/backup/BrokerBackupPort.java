@@ -42,23 +42,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Serves backups from the node's broker. <i>Thread-safe.</i>
- *
- * @param retentionClock is read only on the loop of the backups
- */
+/** Serves backups from the node's broker. <i>Thread-safe.</i> */
 public record BrokerBackupPort(
-        Broker broker,
-        Controller controller,
-        PartitionWriter writer,
-        BooleanSupplier isActive,
-        LongSupplier retentionClock,
-        ClusterUploads uploads)
+        Broker broker, Controller controller, PartitionWriter writer, BooleanSupplier isActive, ClusterUploads uploads)
         implements BackupPort {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerBackupPort.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -94,11 +84,6 @@ public record BrokerBackupPort(
     @Override
     public boolean isActiveController() {
         return isActive.getAsBoolean();
-    }
-
-    @Override
-    public long retentionMillis() {
-        return retentionClock.getAsLong();
     }
 
     @Override

@@ -12,7 +12,6 @@ import io.varve.metadata.image.TopicRestore;
 import io.varve.proto.tiering.v1.Checkpoint;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.PurgeRemotePrefixResponse;
-import io.varve.storage.RetentionClock;
 import io.varve.tiering.backup.Backup.Round;
 import io.varve.tiering.core.Manifests;
 import io.varve.tiering.format.Keys;
@@ -73,7 +72,7 @@ final class Purger {
 
     /** Whether the delay of a removed prefix is over, so that its purge may begin at any time. */
     private boolean isDue(Round removal) {
-        return port.retentionMillis() - removal.timeMillis() >= bucket.settings.deleteDelayMillis();
+        return bucket.loop.clock().ages().of(removal.timeMillis()) >= bucket.settings.deleteDelayMillis();
     }
 
     void tick() {
@@ -81,7 +80,7 @@ final class Purger {
         // O14: only a record in the metadata leads to a deletion.
         SortedMap<RemotePrefix, RemovedPrefix> removed = image.removedPrefixes();
         removals.keySet().retainAll(removed.keySet());
-        if (isBusy || removed.isEmpty() || port.retentionMillis() == RetentionClock.NO_TIME) {
+        if (isBusy || removed.isEmpty() || !bucket.loop.clock().ages().isKnown()) {
             return;
         }
         Map<RemotePrefix, String> sources = sources(image);
@@ -173,10 +172,10 @@ final class Purger {
             return Bucket.done();
         }
         return bucket.newestWriteMillis(prefix).thenAccept(newest -> {
-            long idleMillis = port.retentionMillis() - newest;
+            long idleMillis = bucket.loop.clock().ages().of(newest);
             if (newest >= 0 && idleMillis < bucket.settings.idleMillis()) {
                 throw inUse(
-                        "prefix " + prefix + " was written " + TimeUnit.MILLISECONDS.toMinutes(Math.max(0, idleMillis))
+                        "prefix " + prefix + " was written " + TimeUnit.MILLISECONDS.toMinutes(idleMillis)
                                 + " min ago, but an unowned prefix must have been idle for "
                                 + TimeUnit.MILLISECONDS.toHours(bucket.settings.idleMillis())
                                 + " hours",

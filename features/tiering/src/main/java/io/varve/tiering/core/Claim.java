@@ -184,7 +184,7 @@ final class Claim {
         return settings.retentionMillis() == LogSettings.UNLIMITED || expiry.lacksTime(local)
                 ? completedFuture(false)
                 : areObjectsOlder(
-                        manifest.getEndOffset(), start, expiry.nowMillis() - settings.retentionMillis(), null);
+                        manifest.getEndOffset(), start, expiry.ages().cutoff(settings.retentionMillis()), null);
     }
 
     /** Whether all objects that begin in a range of offsets were written before a time. */

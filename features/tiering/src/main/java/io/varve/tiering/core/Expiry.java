@@ -1,23 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.tiering.core;
 
+import io.varve.loop.Ages;
 import io.varve.proto.tiering.v1.ManifestOrBuilder;
 import io.varve.proto.tiering.v1.ObjectEntry;
 import io.varve.replication.LocalLog;
 import io.varve.replication.WriteMode;
 import io.varve.storage.LogSettings;
-import io.varve.storage.RetentionClock;
 
 /**
  * Total retention across both tiers, as of one maintenance of the local log (O7, O8). <i>Immutable.</i>
  *
- * @param nowMillis the time of the {@link RetentionClock}
  * @param localExpiredOffset what total retention would delete of the local log alone, under {@code settings}
  */
-record Expiry(long nowMillis, long localExpiredOffset, LogSettings settings) {
+record Expiry(Ages ages, long localExpiredOffset, LogSettings settings) {
     /** Nothing expires by time before the first maintenance. */
     static Expiry none(LocalLog local) {
-        return new Expiry(RetentionClock.NO_TIME, 0, local.settings());
+        return new Expiry(Ages.UNKNOWN, 0, local.settings());
     }
 
     /** Returns the log start that the current settings call for. It accepts a manifest or its summary. */
@@ -33,7 +32,7 @@ record Expiry(long nowMillis, long localExpiredOffset, LogSettings settings) {
             boolean isBeyondSize =
                     current.retentionBytes() != LogSettings.UNLIMITED && remainingBytes >= current.retentionBytes();
             boolean isBeyondAge = current.retentionMillis() != LogSettings.UNLIMITED
-                    && Manifests.newestMillis(entry) < nowMillis - current.retentionMillis();
+                    && Manifests.newestMillis(entry) < ages.cutoff(current.retentionMillis());
             if (!isBeyondSize && !isBeyondAge) {
                 return start;
             }
@@ -54,7 +53,7 @@ record Expiry(long nowMillis, long localExpiredOffset, LogSettings settings) {
 
     /** Whether records may have expired that {@link #start} cannot know of yet. */
     boolean lacksTime(LocalLog local) {
-        return nowMillis == RetentionClock.NO_TIME
+        return !ages.isKnown()
                 && local.mode() != WriteMode.MIRROR
                 && local.settings().retentionMillis() != LogSettings.UNLIMITED;
     }

@@ -2,6 +2,7 @@
 package io.varve.tiering.core;
 
 import io.netty.buffer.Unpooled;
+import io.varve.loop.Ages;
 import io.varve.proto.tiering.v1.Manifest;
 import io.varve.proto.tiering.v1.ManifestEpoch;
 import io.varve.proto.tiering.v1.ObjectEntry;
@@ -38,7 +39,7 @@ public final class Manifests {
                                 open.getProducerId(), (short) open.getProducerEpoch(), open.getCommitted(), 0)
                         .encode(nowMillis);
                 BatchHeader.assign(marker, 0, offset, leaderEpoch);
-                StoredProducers.replay(manifest, marker, offset + 1, nowMillis);
+                StoredProducers.replay(manifest, marker, offset + 1, Ages.at(nowMillis));
                 writer.add(
                         Unpooled.wrappedBuffer(marker),
                         open.getCommitted()

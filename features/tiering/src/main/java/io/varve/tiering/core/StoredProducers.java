@@ -2,6 +2,7 @@
 package io.varve.tiering.core;
 
 import com.google.protobuf.ByteString;
+import io.varve.loop.Ages;
 import io.varve.proto.tiering.v1.Manifest;
 import io.varve.proto.tiering.v1.ManifestOrBuilder;
 import io.varve.record.BatchHeader;
@@ -41,16 +42,16 @@ final class StoredProducers {
     }
 
     /** Applies the next uploaded batches, which end at {@code endOffset}. An unknown state stays unknown. */
-    static void replay(Manifest.Builder manifest, ByteBuffer batches, long endOffset, long nowMillis) {
+    static void replay(Manifest.Builder manifest, ByteBuffer batches, long endOffset, Ages ages) {
         ProducerStates states = of(manifest);
         if (states == null) {
             manifest.clearProducers();
             return;
         }
         for (int at = 0; at < batches.limit(); at += BatchHeader.sizeInBytes(batches, at)) {
-            states.replay(batches, at, nowMillis);
+            states.replay(batches, at, ages.nowMillis());
         }
-        states.expire(nowMillis - 2 * Partition.PRODUCER_EXPIRY.toMillis()); // P41: as on a follower
+        states.expire(ages.cutoff(2 * Partition.PRODUCER_EXPIRY.toMillis())); // P41: as on a follower
         manifest.setProducers(ByteString.copyFrom(states.encodeForReset(endOffset, BYTES_MAX)));
     }
 }

@@ -4,6 +4,7 @@ package io.varve.tiering.core;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.varve.broker.error.BrokerException;
+import io.varve.loop.Ages;
 import io.varve.proto.tiering.v1.Manifest;
 import io.varve.replication.LocalLog;
 import io.varve.replication.RemoteLog;
@@ -159,8 +160,8 @@ final class TierCore implements RemoteLog {
     }
 
     @Override
-    public void expire(long nowMillis, long localExpiredOffset) {
-        Expiry next = new Expiry(nowMillis, localExpiredOffset, local.settings());
+    public void expire(Ages ages, long localExpiredOffset) {
+        Expiry next = new Expiry(ages, localExpiredOffset, local.settings());
         node.loop.post(() -> {
             expiry = next;
             Manifest known = summary;

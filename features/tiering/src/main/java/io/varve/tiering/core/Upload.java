@@ -222,7 +222,8 @@ final class Upload {
             isSparse |= BatchHeader.recordCount(batches, at) <= BatchHeader.lastOffsetDelta(batches, at);
         }
         writer.add(Unpooled.wrappedBuffer(batches), block.aborted());
-        StoredProducers.replay(draft, batches, writer.endOffset(), node.loop.nowMillis()); // O5
+        StoredProducers.replay(
+                draft, batches, writer.endOffset(), node.loop.clock().ages()); // O5
         if (isCompacted) {
             checkCompaction(position, isSparse);
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.tiering.core;
 
+import io.varve.loop.Ages;
 import io.varve.replication.RemoteLog;
 import io.varve.storage.TimestampOffset;
 import io.varve.tiering.store.StoreException;
@@ -46,7 +47,7 @@ public final class WithoutStore implements RemoteLog {
     }
 
     @Override
-    public void expire(long nowMillis, long localExpiredOffset) {}
+    public void expire(Ages ages, long localExpiredOffset) {}
 
     @Override
     public void close() {}

@@ -307,11 +307,6 @@ final class BackupWorld implements BackupPort, Loop {
     }
 
     @Override
-    public long retentionMillis() {
-        return nowMillis;
-    }
-
-    @Override
     public CompletableFuture<List<Long>> offsets(List<OffsetQuery> queries) {
         return CompletableFuture.completedFuture(
                 queries.stream().map(this::offset).toList());

@@ -39,8 +39,7 @@ class BrokerBackupPortTest {
                     command -> CompletableFuture.completedFuture(data.image.apply(command)),
                     data.image,
                     UUID::randomUUID);
-            var port = new BrokerBackupPort(
-                    node.broker, controller, data.plane.writer(), () -> true, () -> 0, noUploads(node));
+            var port = new BrokerBackupPort(node.broker, controller, data.plane.writer(), () -> true, noUploads(node));
             assertThat(port.readAllGroups(Set.of(ORDERS.topic())).join()).isEmpty();
 
             soon().until(() -> port.readGroup("billing", false).join().problem().isEmpty());
@@ -71,7 +70,7 @@ class BrokerBackupPortTest {
         try (TestBroker node = new TestBroker()) {
             var controller = new Controller(command -> new CompletableFuture<>(), node.image, UUID::randomUUID);
             var port = new BrokerBackupPort(
-                    node.broker, controller, node.broker.data().writer(), () -> true, () -> 0, noUploads(node));
+                    node.broker, controller, node.broker.data().writer(), () -> true, noUploads(node));
             MemoryBudget budget = node.broker.data().budget(MemoryBudget.Kind.READ);
 
             Runnable release = port.charge(1000);

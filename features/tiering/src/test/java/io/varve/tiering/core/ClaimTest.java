@@ -3,6 +3,7 @@ package io.varve.tiering.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.loop.Ages;
 import io.varve.record.BatchHeader;
 import io.varve.record.TransactionMarker;
 import io.varve.replication.RemoteLog;
@@ -338,7 +339,7 @@ class ClaimTest extends TieringFixture {
             FakeLog next = log.successor(12);
             next.settings = next.settings.withRetention(-1, retentionMillis);
             RemoteLog successor = lead(next);
-            successor.expire(5500, 0);
+            successor.expire(Ages.at(5500), 0);
             pass(INTERVAL_MILLIS);
             assertThat(successor.status().conflict()).contains("end at offset 0");
             successor.close();
@@ -376,7 +377,7 @@ class ClaimTest extends TieringFixture {
     private void assertConflict(FakeLog log, String message) {
         store.calls().clear();
         RemoteLog remote = lead(log);
-        remote.expire(Long.MAX_VALUE / 2, 0);
+        remote.expire(Ages.at(Long.MAX_VALUE / 2), 0);
         pass(SWEEP_MILLIS);
         assertThat(remote.status().conflict()).contains(message);
         assertThat(remote.status().isClaimed()).isFalse();

@@ -3,6 +3,7 @@ package io.varve.tiering.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.loop.Ages;
 import io.varve.proto.tiering.v1.ObjectEntry;
 import io.varve.replication.RemoteLog;
 import io.varve.replication.WriteMode;
@@ -20,7 +21,7 @@ class RemoteRetentionTest extends TieringFixture {
     }
 
     private void expire(RemoteLog remote, long nowMillis, long localExpiredOffset) {
-        remote.expire(nowMillis, localExpiredOffset);
+        remote.expire(Ages.at(nowMillis), localExpiredOffset);
         loop.runUntilIdle();
     }
 

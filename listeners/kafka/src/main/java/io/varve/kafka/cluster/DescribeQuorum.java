@@ -75,7 +75,7 @@ public record DescribeQuorum(Broker broker) implements Handler<DescribeQuorumReq
 
     private List<ReplicaState> members(DescribeQuorumResponse quorum, boolean observers, boolean withDirectories) {
         MetadataImage image = broker.image().get();
-        long now = System.currentTimeMillis();
+        long now = broker.data().clock().currentTimeMillis();
         return quorum.getMembersList().stream()
                 .filter(member -> observers == (member.getRole() == QuorumRole.QUORUM_ROLE_OBSERVER))
                 .map(member -> {

@@ -8,6 +8,7 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.transaction.TransactionOperations;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Handler;
+import io.varve.loop.LoopClock;
 import io.varve.proto.v1.ListTransactionsRequest;
 import io.varve.proto.v1.TransactionDescription;
 import java.util.List;
@@ -19,7 +20,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /** Lists the transactional ids that this node coordinates. Version 1 adds a filter by duration, and version 2 one by a pattern of the id. */
-public record ListTransactions(TransactionOperations transactions) implements Handler<ListTransactionsRequestData> {
+public record ListTransactions(TransactionOperations transactions, LoopClock clock)
+        implements Handler<ListTransactionsRequestData> {
     private static final Pattern COUNTED = Pattern.compile("\\{(?:\\d+,)?(\\d+),?}");
     private static final int PATTERN_SIZE_MAX = 100_000;
 
@@ -77,9 +79,9 @@ public record ListTransactions(TransactionOperations transactions) implements Ha
         return pattern.length() * innermost * enclosing;
     }
 
-    private static List<TransactionState> encode(
+    private List<TransactionState> encode(
             List<TransactionDescription> found, long olderThanMillis, Predicate<String> matchesId) {
-        long now = System.currentTimeMillis();
+        long now = clock.currentTimeMillis();
         return found.stream()
                 .filter(one -> olderThanMillis < 0 || now - one.getStartTimeMs() > olderThanMillis)
                 .filter(one -> matchesId.test(one.getTransactionalId()))

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.node.peer;
+
+import com.google.protobuf.ByteString;
+import io.grpc.BindableService;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.varve.loop.Ages.Gap;
+import io.varve.node.clock.ClusterTime.Sample;
+import io.varve.proto.Uuids;
+import io.varve.proto.internal.v1.ClockServiceGrpc;
+import io.varve.proto.internal.v1.ReadClockRequest;
+import io.varve.proto.internal.v1.ReadClockResponse;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/** Carries samples of clocks between nodes (K2), on the connections of the progress reports. <i>Thread-safe.</i> */
+public final class GrpcClocks {
+    private final ByteString clusterId;
+    private final PeerChannels channels;
+
+    public GrpcClocks(UUID clusterId, PeerChannels channels) {
+        this.clusterId = Uuids.toBytes(clusterId);
+        this.channels = channels;
+    }
+
+    /** Returns a voter's sample. The future fails after a second. */
+    public CompletableFuture<Sample> sample(int voter) {
+        var channel = channels.channel(voter, PeerChannels.Use.PROGRESS);
+        if (channel.isEmpty()) {
+            return CompletableFuture.failedFuture(Status.UNAVAILABLE.asException());
+        }
+        var result = new CompletableFuture<Sample>();
+        ClockServiceGrpc.newStub(channel.get())
+                .withDeadlineAfter(1, TimeUnit.SECONDS)
+                .readClock(ReadClockRequest.getDefaultInstance(), new StreamObserver<>() {
+                    @Override
+                    public void onNext(ReadClockResponse response) {
+                        if (response.getClusterId().equals(clusterId)) {
+                            result.complete(decode(response));
+                        }
+                    }
+
+                    @Override
+                    public void onError(Throwable failure) {
+                        result.completeExceptionally(failure);
+                    }
+
+                    @Override
+                    public void onCompleted() {
+                        result.completeExceptionally(Status.FAILED_PRECONDITION.asException());
+                    }
+                });
+        return result;
+    }
+
+    public BindableService service(Supplier<Sample> own) {
+        return new ClockServiceGrpc.ClockServiceImplBase() {
+            @Override
+            public void readClock(ReadClockRequest request, StreamObserver<ReadClockResponse> observer) {
+                observer.onNext(encode(own.get()));
+                observer.onCompleted();
+            }
+        };
+    }
+
+    private ReadClockResponse encode(Sample sample) {
+        var out = ReadClockResponse.newBuilder()
+                .setClusterId(clusterId)
+                .setWallMs(sample.wallMillis())
+                .setClusterMs(sample.clusterMillis())
+                .setSettled(sample.isSettled());
+        sample.gaps()
+                .forEach(gap ->
+                        out.addGapsBuilder().setStartMs(gap.startMillis()).setEndMs(gap.endMillis()));
+        return out.build();
+    }
+
+    private static Sample decode(ReadClockResponse in) {
+        return new Sample(
+                in.getWallMs(),
+                in.getClusterMs(),
+                in.getGapsList().stream()
+                        .map(gap -> new Gap(gap.getStartMs(), gap.getEndMs()))
+                        .toList(),
+                in.getSettled());
+    }
+}
