@@ -15,7 +15,6 @@ from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, KafkaExcepti
 from confluent_kafka.admin import AdminClient, NewTopic
 from fill_clients import mqtt_packet, mqtt_read, mqtt_sessions, text
 
-SEGMENTS = {"segment.bytes": 64 << 10, "segment.ms": 20_000}
 IDEMPOTENT = {"enable.idempotence": True}
 # Cluster time may differ from a correct clock by a second (K3), and a clock's correction takes effect a second late.
 TOLERANCE_SECONDS = 5
@@ -37,7 +36,7 @@ def create_topic(
 class Record:
     sent: float
     acknowledged: float = math.inf
-    is_aborted: bool = False
+    is_hidden: bool = False  # while no commit of its transaction has been requested
 
 
 class Stream:
@@ -53,7 +52,8 @@ class Stream:
         partitions: int = 2,
     ) -> None:
         self.nodes, self.name, self.retention_seconds, self.partitions = nodes, name, retention_seconds, partitions
-        create_topic(nodes, name, partitions, SEGMENTS | {"retention.ms": retention_seconds * 1000} | (configs or {}))
+        times = {"retention.ms": retention_seconds * 1000, "segment.ms": retention_seconds * 1000 // 6}
+        create_topic(nodes, name, partitions, {"segment.bytes": 64 << 10} | times | (configs or {}))
         self.settings = nodes.kafka({"acks": "all", "message.timeout.ms": 2 * TIMEOUT_SECONDS * 1000} | settings)
         self.producer = Producer(self.settings)
         self.records: list[Record] = []
@@ -112,7 +112,7 @@ class Stream:
         number = int(prefix) if prefix.isdigit() else math.inf
         where = f"{self.name}/{message.partition()} at offset {message.offset()}"
         require(number < len(self.records) and message.value() == self.value(number), f"{where} has a damaged record")
-        require(not self.records[number].is_aborted, f"{where} has a record of an aborted transaction")
+        require(not self.records[number].is_hidden, f"{where} has a record that was never committed")
         return number
 
     def may_have_expired(self, number: int, now: float, jumps: list[tuple[float, float]]) -> bool:
@@ -151,6 +151,10 @@ class Transactions(Stream):
         self.is_initialized, self.first = False, 0
         self.outcomes: Counter[str] = Counter()
 
+    def send(self, number: int, timestamp: int) -> None:
+        self.records[number].is_hidden = True
+        super().send(number, timestamp)
+
     def delivered(self, number: int, error: KafkaError | None, _: Message) -> None:
         """Only a commit acknowledges a record."""
 
@@ -168,7 +172,7 @@ class Transactions(Stream):
     def end(self, commits: bool) -> None:
         """Raises KafkaException if the outcome is unknown."""
         for record in self.records[self.first :]:
-            record.is_aborted = not commits
+            record.is_hidden = not commits
         (self.producer.commit_transaction if commits else self.producer.abort_transaction)(TIMEOUT_SECONDS)
         for record in self.records[self.first :] if commits else ():
             record.acknowledged = time.time()
