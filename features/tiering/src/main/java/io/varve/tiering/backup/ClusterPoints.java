@@ -251,28 +251,32 @@ final class ClusterPoints {
                             && owner.isUsable()
                             && !bucket.isClosed()
                             && !listed.isCompletedExceptionally())
-                    .thenCompose(reached -> listed)
-                    .thenCompose(before -> owner.commit(points -> Collections.replaceAll(
+                    .thenCompose(outcome -> markReached(cut, outcome))
+                    .thenCompose(marked -> objects.sweep(owner.committed).exceptionally(PointIndex::logSweep))
+                    .exceptionally(failure -> listed.isCompletedExceptionally() ? null : failed(failure))
+                    .thenRun(() -> pending = null);
+        }
+
+        private CompletableFuture<Void> markReached(Cut cut, Cut.Outcome outcome) {
+            return listed.thenCompose(before -> owner.commit(points -> Collections.replaceAll(
                             points,
                             before,
                             before.toBuilder()
                                     .setReached(true)
-                                    .setConsistent(cut.problem.isEmpty())
+                                    .setConsistent(outcome instanceof Cut.Consistent)
                                     .build())))
-                    .thenCompose(committed -> {
+                    .thenRun(() -> {
                         problem = "";
-                        cutProblem = cut.problem;
                         reachedPrefixes = cut.prefixes();
                         partialQueues = cut.partialQueues();
-                        if (cutProblem.isEmpty()) {
-                            backoffMillis = 0;
-                        } else {
+                        if (outcome instanceof Cut.Ordinary ordinary) {
+                            cutProblem = ordinary.why();
                             retry(cutProblem);
+                        } else {
+                            cutProblem = "";
+                            backoffMillis = 0;
                         }
-                        return objects.sweep(owner.committed).exceptionally(PointIndex::logSweep);
-                    })
-                    .exceptionally(failure -> listed.isCompletedExceptionally() ? null : failed(failure))
-                    .thenRun(() -> pending = null);
+                    });
         }
 
         /** Stores the remaining state and the checkpoints, and then lists the point. It never fails. */

@@ -35,7 +35,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -44,7 +43,14 @@ import java.util.stream.Collectors;
 
 /**
  * Reads offsets at which every transaction is wholly in or out (O23), waits for their upload, and keeps the objects that a restore of them needs (O24).
- * If that fails, it still waits for the upload of the round's high watermarks. <i>Confined to the loop.</i>
+ *
+ * <ol>
+ *   <li>{@link #read} pins the kept partitions, reads their start offsets, reads all other offsets while commit markers are held, and confirms that no
+ *       leader has changed.
+ *   <li>{@link #upload} asks for the uploads until all have arrived, keeps the objects of each uploaded partition, and confirms that no record was lost.
+ * </ol>
+ *
+ * <p>If reading or keeping fails, the round is {@link Ordinary}, and the upload still waits for its high watermarks. <i>Confined to the loop.</i>
  */
 final class Cut {
     /** It matters only if the controller fails, or a partition's uploads are stuck. */
@@ -52,6 +58,18 @@ final class Cut {
 
     /** Kafka Streams trims these topics as soon as it has committed their offsets. */
     private static final String REPARTITION_SUFFIX = "-repartition";
+
+    /** What a round is once its uploads have arrived. */
+    sealed interface Outcome {}
+
+    /** The round has each transaction wholly or not at all. */
+    record Consistent() implements Outcome {}
+
+    /** The round can be restored, but is not consistent. */
+    record Ordinary(String why) implements Outcome {}
+
+    /** The leaders' answers to one request for uploads. */
+    private record Progress(Set<Part> uploaded, List<Part> left) {}
 
     private static final class Part {
         final TopicImage topic;
@@ -61,6 +79,10 @@ final class Cut {
         Part(TopicImage topic, int number) {
             this.topic = topic;
             this.number = number;
+        }
+
+        Checkpoint.Builder in(Map<String, Checkpoint.Builder> checkpoints) {
+            return Objects.requireNonNull(checkpoints.get(topic.name()));
         }
 
         OffsetQuery.Builder query() {
@@ -86,9 +108,7 @@ final class Cut {
     private final KeptObjects objects;
     private final List<Part> parts = new ArrayList<>();
     private List<Part> pinned = List.of();
-
-    /** Why the round is not consistent; empty as long as it can be. */
-    String problem = "";
+    private Outcome outcome = new Consistent();
 
     /** The upload that the round waits for. */
     String waitingFor = "";
@@ -134,45 +154,14 @@ final class Cut {
         return (isTrimmed(topic) || TopicConfigCatalog.isCompacted(topic)) && !TieringConfigs.isCopyDisabled(topic);
     }
 
-    /** Never fails, but sets {@link #problem}. */
+    /** Never fails, but can make the round {@link Ordinary}. */
     CompletableFuture<Void> read(long holdId) {
-        SortedMap<String, Checkpoint.Builder> cut = new TreeMap<>();
-        // Q13: a redrive's offset must not be newer than its queue's state, or redriven records are lost.
-        Set<String> redrives = checkpoints.values().stream()
-                .flatMap(round -> round.getGroupsList().stream())
-                .filter(CheckpointedGroup::getQueue)
-                .map(queue -> queue.getName() + ".redrive")
-                .collect(Collectors.toSet());
-        checkpoints.forEach((name, round) -> cut.put(
-                name,
-                round.clone()
-                        .clearHighWatermarks()
-                        .clearGroups()
-                        .addAllGroups(round.getGroupsList().stream()
-                                .filter(group -> group.getQueue() || redrives.contains(group.getName()))
-                                .toList())
-                        .setKept(isKept(image.topic(name).orElseThrow()))));
-        Function<Part, Checkpoint.Builder> of = part -> Objects.requireNonNull(cut.get(part.topic.name()));
+        Set<String> redrives = redriveGroups();
+        SortedMap<String, Checkpoint.Builder> cut = withoutOffsets(redrives);
         pinned = parts.stream().filter(part -> isKept(part.topic)).toList();
         return pin(pinned, PIN_MILLIS)
-                .thenCompose(done -> offsets(
-                        pinned.stream().filter(part -> isTrimmed(part.topic)).toList(),
-                        query -> query.setBeginning(true),
-                        (part, offset) -> part.startOffset = offset))
-                .thenCompose(done -> whileHeld(
-                        holdId,
-                        () -> bucket.onLoop(port.readConsumerGroups(Set.copyOf(cut.keySet())))
-                                .thenAccept(groups -> groups.stream()
-                                        .filter(group -> !redrives.contains(group.group()))
-                                        .forEach(group -> Checkpointer.add(group, cut)))
-                                .thenCompose(read -> offsets(
-                                        parts,
-                                        query -> query.setEnd(true).setIsolation(Isolation.ISOLATION_READ_COMMITTED),
-                                        (part, offset) -> of.apply(part).addStableOffsets(offset)))
-                                .thenCompose(read -> offsets(
-                                        parts,
-                                        query -> query.setEnd(true),
-                                        (part, offset) -> of.apply(part).addHighWatermarks(offset)))))
+                .thenCompose(done -> readStartOffsets())
+                .thenCompose(done -> whileHeld(holdId, () -> readOffsets(cut, redrives)))
                 .thenCompose(released -> bucket.onLoop(port.controller().probe()))
                 .thenAccept(isCurrent -> {
                     // O23: a leader that was not replaced until now has not answered with a stale offset.
@@ -182,6 +171,53 @@ final class Cut {
                     checkpoints.putAll(cut);
                 })
                 .exceptionally(this::spoil);
+    }
+
+    /** Q13: a redrive's offset must not be newer than its queue's state, or redriven records are lost. */
+    private Set<String> redriveGroups() {
+        return checkpoints.values().stream()
+                .flatMap(round -> round.getGroupsList().stream())
+                .filter(CheckpointedGroup::getQueue)
+                .map(queue -> queue.getName() + ".redrive")
+                .collect(Collectors.toSet());
+    }
+
+    /** Returns copies of the checkpoints without what {@link #readOffsets} reads again. */
+    private SortedMap<String, Checkpoint.Builder> withoutOffsets(Set<String> redrives) {
+        SortedMap<String, Checkpoint.Builder> cut = new TreeMap<>();
+        checkpoints.forEach((name, round) -> cut.put(
+                name,
+                round.clone()
+                        .clearHighWatermarks()
+                        .clearGroups()
+                        .addAllGroups(round.getGroupsList().stream()
+                                .filter(group -> group.getQueue() || redrives.contains(group.getName()))
+                                .toList())
+                        .setKept(isKept(image.topic(name).orElseThrow()))));
+        return cut;
+    }
+
+    private CompletableFuture<Void> readStartOffsets() {
+        return offsets(
+                pinned.stream().filter(part -> isTrimmed(part.topic)).toList(),
+                query -> query.setBeginning(true),
+                (part, offset) -> part.startOffset = offset);
+    }
+
+    /** Reads the committed offsets, then the last stable offsets, and then the high watermarks. */
+    private CompletableFuture<Void> readOffsets(SortedMap<String, Checkpoint.Builder> cut, Set<String> redrives) {
+        return bucket.onLoop(port.readConsumerGroups(Set.copyOf(cut.keySet())))
+                .thenAccept(groups -> groups.stream()
+                        .filter(group -> !redrives.contains(group.group()))
+                        .forEach(group -> Checkpointer.add(group, cut)))
+                .thenCompose(read -> offsets(
+                        parts,
+                        query -> query.setEnd(true).setIsolation(Isolation.ISOLATION_READ_COMMITTED),
+                        (part, offset) -> part.in(cut).addStableOffsets(offset)))
+                .thenCompose(read -> offsets(
+                        parts,
+                        query -> query.setEnd(true),
+                        (part, offset) -> part.in(cut).addHighWatermarks(offset)));
     }
 
     private static Map<RemotePrefix, List<Integer>> leaderEpochs(MetadataImage image) {
@@ -251,58 +287,74 @@ final class Cut {
     }
 
     private Void spoil(Throwable failure) {
-        problem = problem.isEmpty() ? Bucket.errorOf(failure).getMessage() : problem;
+        if (outcome instanceof Consistent) {
+            outcome = new Ordinary(Bucket.errorOf(failure).getMessage());
+        }
         unpin(any -> true);
         return null;
     }
 
     /** Completes when the uploads have reached the high watermarks, and fails if they never will. */
-    CompletableFuture<Void> upload(BooleanSupplier isWanted) {
+    CompletableFuture<Outcome> upload(BooleanSupplier isWanted) {
         CompletableFuture<Void> reached = new CompletableFuture<>();
-        upload(
+        awaitUploads(
                 parts.stream()
                         .filter(part -> !TieringConfigs.isCopyDisabled(part.topic))
                         .toList(),
                 isWanted,
                 reached);
-        return reached.whenComplete((done, failure) -> unpin(any -> true));
+        return reached.thenCompose(done -> requireNoLoss())
+                .whenComplete((done, failure) -> unpin(any -> true))
+                .thenApply(done -> outcome);
     }
 
-    private void upload(List<Part> some, BooleanSupplier isWanted, CompletableFuture<Void> reached) {
+    /** Repeats itself for the partitions that are left, and holds no memory for past repetitions. */
+    private void awaitUploads(List<Part> some, BooleanSupplier isWanted, CompletableFuture<Void> reached) {
         long waitMillis = bucket.settings.retryMillis() / 2;
         CompletableFuture<Void> paced = bucket.after(waitMillis);
+        var unused = requestUploads(some, Duration.ofMillis(waitMillis))
+                .thenApply(results -> progress(some, results, isWanted))
+                .thenCompose(this::keepUploaded)
+                .thenCompose(left -> left.isEmpty()
+                        ? Bucket.done().thenRun(() -> reached.complete(null))
+                        : paced.thenRun(() -> awaitUploads(left, isWanted, reached)))
+                .handle((done, failure) -> failure != null && reached.completeExceptionally(failure));
+    }
+
+    private CompletableFuture<List<UploadResult>> requestUploads(List<Part> some, Duration wait) {
         List<UploadTarget> targets = some.stream()
                 .map(part -> part.target()
-                        .setEndOffset(checkpoint(part).getHighWatermarks(part.number))
+                        .setEndOffset(part.in(checkpoints).getHighWatermarks(part.number))
                         .build())
                 .toList();
-        List<Part> left = new ArrayList<>();
-        var unused = bucket.onLoop(port.upload(targets, Duration.ofMillis(waitMillis)))
-                .thenCompose(results -> {
-                    require(isWanted.getAsBoolean(), "the round was given up");
-                    Set<Part> uploaded = new HashSet<>();
-                    waitingFor = "";
-                    for (int i = 0; i < some.size(); i++) {
-                        requireSameLog(some.get(i), results.get(i));
-                        if (results.get(i).getProblem().isEmpty()) {
-                            uploaded.add(some.get(i));
-                        } else {
-                            left.add(some.get(i));
-                            waitingFor = some.get(i) + " is not uploaded: "
-                                    + results.get(i).getProblem();
-                        }
-                    }
-                    return bucket.each(
-                                    pinned.stream().filter(uploaded::contains).toList(),
-                                    Bucket.PARALLEL / 2,
-                                    this::keep)
-                            .thenRun(() -> unpin(uploaded::contains))
-                            .exceptionally(this::spoil);
-                })
-                .thenCompose(kept -> left.isEmpty()
-                        ? requireNoLoss().thenRun(() -> reached.complete(null))
-                        : paced.thenRun(() -> upload(left, isWanted, reached)))
-                .handle((done, failure) -> failure != null && reached.completeExceptionally(failure));
+        return bucket.onLoop(port.upload(targets, wait));
+    }
+
+    private Progress progress(List<Part> some, List<UploadResult> results, BooleanSupplier isWanted) {
+        require(isWanted.getAsBoolean(), "the round was given up");
+        var progress = new Progress(new HashSet<>(), new ArrayList<>());
+        waitingFor = "";
+        for (int i = 0; i < some.size(); i++) {
+            Part part = some.get(i);
+            UploadResult result = results.get(i);
+            requireSameLog(part, result);
+            if (result.getProblem().isEmpty()) {
+                progress.uploaded.add(part);
+            } else {
+                progress.left.add(part);
+                waitingFor = part + " is not uploaded: " + result.getProblem();
+            }
+        }
+        return progress;
+    }
+
+    /** Returns the partitions that are left. It never fails, but can make the round {@link Ordinary}. */
+    private CompletableFuture<List<Part>> keepUploaded(Progress progress) {
+        List<Part> due = pinned.stream().filter(progress.uploaded::contains).toList();
+        return bucket.each(due, Bucket.PARALLEL / 2, this::keep)
+                .thenRun(() -> unpin(progress.uploaded::contains))
+                .exceptionally(this::spoil)
+                .thenApply(kept -> progress.left);
     }
 
     private void requireSameLog(Part part, UploadResult result) {
@@ -331,13 +383,9 @@ final class Cut {
                 .isPresent();
     }
 
-    private Checkpoint.Builder checkpoint(Part part) {
-        return Objects.requireNonNull(checkpoints.get(part.topic.name()));
-    }
-
     /** O24: a pin is lost with its leader, so only the manifest shows whether the records of the cut still exist. */
     private CompletableFuture<Void> keep(Part part) {
-        Checkpoint.Builder cut = checkpoint(part);
+        Checkpoint.Builder cut = part.in(checkpoints);
         long endOffset = cut.getHighWatermarks(part.number);
         long unreadOffset = cut.getGroupsList().stream()
                 .flatMap(group -> group.getOffsetsList().stream())
