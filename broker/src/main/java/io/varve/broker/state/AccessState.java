@@ -53,12 +53,6 @@ public final class AccessState extends MetadataKind {
     /** Precedes the serial number in the key of a revocation. */
     public static final String REVOKED = "revoked certificate ";
 
-    /** Why a super user is left out (C5), which needs no action. */
-    public static final String KEPT_SUPER_USER = "it is a super user of this cluster, and keeps its password";
-
-    public static final String NOT_ENFORCED =
-            "the source enforces ACLs and this cluster does not; run `varve acl mode enforce`";
-
     /** A command with this many of the longest ACLs or members fits in a Raft entry. */
     private static final int PER_COMMAND = 250;
 
@@ -185,18 +179,18 @@ public final class AccessState extends MetadataKind {
         }
         String why = "it could grant too much while "
                 + Collections.min(change.omitted().keySet()) + " is left out";
-        steps.forEach(step -> step.records().forEach(record -> omit(change, record, why)));
+        steps.forEach(step -> step.records().forEach(record -> omit(change, record, Omission.refused(why))));
         return CompletableFuture.completedFuture(null);
     }
 
     private void reportKept(Change change) {
         for (MetadataRecord record : change.records()) {
             if (record instanceof UserRecord user && isProtected(change, user)) {
-                omit(change, record, KEPT_SUPER_USER);
+                omit(change, record, Omission.KEPT_SUPER_USER);
             } else if (change.removes() && (record instanceof RevocationRecord || record.equals(ENFORCED))) {
-                omit(change, record, "a copy never undoes it");
+                omit(change, record, Omission.refused("a copy never undoes it"));
             } else if (record.equals(ENFORCED)) {
-                omit(change, record, NOT_ENFORCED);
+                omit(change, record, Omission.NOT_ENFORCED);
             }
         }
     }

@@ -22,6 +22,7 @@ import io.varve.metadata.image.MetadataRecord.GroupConfigRecord;
 import io.varve.metadata.image.MetadataRecord.QuotaRecord;
 import io.varve.proto.v1.AlterClusterConfigsRequest;
 import io.varve.proto.v1.ErrorReason;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -35,9 +36,6 @@ import org.jspecify.annotations.Nullable;
 /** Cluster configs, quotas, partition caps and the configs of queues. Without a key its page is not authenticated, so it imports nothing else (C3). <i>Thread-safe.</i> */
 public final class ConfigState extends MetadataKind {
     public static final String NAME = "configs";
-
-    /** Why the configs of a promoted or existing queue are left out. */
-    public static final String KEPT_QUEUE = "the queue belongs to this cluster, and keeps its configs";
 
     /** Besides the defaults of topics. The other cluster configs are temporary, or decide what leaves the cluster. */
     private static final Set<String> COPIED = Set.of(
@@ -129,11 +127,23 @@ public final class ConfigState extends MetadataKind {
 
     @Override
     CompletableFuture<Void> apply(Change change) {
-        return submit(
-                change,
-                change.records().stream()
-                        .map(record -> new Step(List.of(record), () -> write(change, record)))
-                        .toList());
+        List<Step> steps = new ArrayList<>();
+        for (MetadataRecord record : change.records()) {
+            if (record instanceof GroupConfigRecord queue && isKept(change, queue.group())) {
+                omit(change, record, Omission.KEPT_QUEUE);
+            } else {
+                steps.add(new Step(List.of(record), () -> write(change, record)));
+            }
+        }
+        return submit(change, steps);
+    }
+
+    /** X17, O18 */
+    private static boolean isKept(Change change, String queue) {
+        boolean isRestore = !change.removes() && change.link().isEmpty();
+        boolean isPromoted = change.image().links().values().stream()
+                .anyMatch(link -> link.followsCluster() && link.promotedGroups().contains(queue));
+        return isPromoted || (isRestore && change.image().hasGroupConfig(queue));
     }
 
     private CompletableFuture<?> write(Change change, MetadataRecord record) {
@@ -158,12 +168,6 @@ public final class ConfigState extends MetadataKind {
 
     private CompletableFuture<Void> writeQueue(Change change, String queue, GroupConfig config) {
         boolean exists = change.image().hasGroupConfig(queue);
-        boolean isRestore = !change.removes() && change.link().isEmpty();
-        boolean isPromoted = change.image().links().values().stream()
-                .anyMatch(link -> link.followsCluster() && link.promotedGroups().contains(queue));
-        if (isPromoted || (isRestore && exists)) { // X17, O18
-            throw new BrokerException(ErrorReason.ERROR_REASON_POLICY_VIOLATION, KEPT_QUEUE);
-        }
         var command = new AlterGroupConfigs(queue, AlterGroupConfigs.Mode.REPLACE, changes(change, config.values()));
         if (change.removes()) { // X27: the link deletes an unused queue as a whole.
             return queues.admin().copies().read(queue).thenCompose(here -> {

@@ -61,7 +61,7 @@ abstract class MetadataKind implements StateKind {
             List<MetadataRecord> records,
             boolean removes,
             String link,
-            Map<String, String> omitted) {
+            Map<String, Omission> omitted) {
         <R> Stream<R> all(Class<R> type) {
             return records.stream().filter(type::isInstance).map(type::cast);
         }
@@ -96,12 +96,12 @@ abstract class MetadataKind implements StateKind {
     }
 
     @Override
-    public CompletableFuture<Map<String, String>> put(List<StateEntry> entries, String link) {
+    public CompletableFuture<Map<String, Omission>> put(List<StateEntry> entries, String link) {
         return change(entries, false, link);
     }
 
     @Override
-    public CompletableFuture<Map<String, String>> remove(List<StateEntry> entries) {
+    public CompletableFuture<Map<String, Omission>> remove(List<StateEntry> entries) {
         return change(entries, true, "");
     }
 
@@ -119,7 +119,7 @@ abstract class MetadataKind implements StateKind {
                                 .build()));
     }
 
-    private CompletableFuture<Map<String, String>> change(List<StateEntry> entries, boolean removes, String link) {
+    private CompletableFuture<Map<String, Omission>> change(List<StateEntry> entries, boolean removes, String link) {
         return current().thenCompose(now -> {
             Set<ByteString> present = entries(now).map(StateEntry::getValue).collect(Collectors.toSet());
             var change = new Change(now, new ArrayList<>(), removes, link, new ConcurrentHashMap<>());
@@ -129,7 +129,9 @@ abstract class MetadataKind implements StateKind {
                             .ifPresentOrElse(
                                     change.records()::add,
                                     () -> change.omitted()
-                                            .put(entry.getKey(), "this release does not import such an entry"));
+                                            .put(
+                                                    entry.getKey(),
+                                                    Omission.refused("this release does not import such an entry")));
                 }
             }
             return apply(change).thenApply(done -> new TreeMap<>(change.omitted()));
@@ -180,7 +182,7 @@ abstract class MetadataKind implements StateKind {
                     if (error.getOutcome() == Outcome.OUTCOME_INDETERMINATE) {
                         audit(change, step, "may have ");
                     } else if (!error.getRetriable()) {
-                        step.records().forEach(record -> omit(change, record, error.getMessage()));
+                        step.records().forEach(record -> omit(change, record, Omission.refused(error.getMessage())));
                         return null;
                     }
                     throw new BrokerException(error);
@@ -196,7 +198,7 @@ abstract class MetadataKind implements StateKind {
                         action + some.stream().map(this::keyOf).collect(Collectors.joining("; "))));
     }
 
-    void omit(Change change, MetadataRecord record, String why) {
+    void omit(Change change, MetadataRecord record, Omission why) {
         change.omitted().put(Objects.requireNonNull(keyOf(record)), why);
     }
 

@@ -54,10 +54,10 @@ public interface StateKind {
      * Creates or replaces entries in a safe order, and writes nothing for those that are equal already. It fails if a retry may help.
      *
      * @param link the link that copies them; empty for a restore
-     * @return by key, why an entry was left out, as the end of a sentence
+     * @return by key, why an entry was left out
      */
-    CompletableFuture<Map<String, String>> put(List<StateEntry> entries, String link);
+    CompletableFuture<Map<String, Omission>> put(List<StateEntry> entries, String link);
 
     /** Removes entries that {@link #read} has returned in this cluster, in a safe order. The result is as for {@link #put}. */
-    CompletableFuture<Map<String, String>> remove(List<StateEntry> entries);
+    CompletableFuture<Map<String, Omission>> remove(List<StateEntry> entries);
 }

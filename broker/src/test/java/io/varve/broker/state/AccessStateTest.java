@@ -138,7 +138,10 @@ class AccessStateTest {
         source.plus(new RevocationRecord("1")).plus(new RevocationRecord("2")).plus(acl("User:ann", "a", true));
         var node = certificates.addNodesBuilder().setNodeId(3).setSerial("1");
 
-        assertThat(imported.put(read(source), "").join().get("revoked certificate 1"))
+        assertThat(imported.put(read(source), "")
+                        .join()
+                        .get("revoked certificate 1")
+                        .why())
                 .contains("node 3");
         assertThat(read(target)).map(StateEntry::getKey).containsExactly("revoked certificate 2");
 

@@ -120,7 +120,7 @@ class ConfigStateTest {
                             .setValue(RecordCodec.encode(record).toByteString())
                             .build();
                     assertThat(kind(target).put(List.of(entry), "").join())
-                            .containsEntry(key, "this release does not import such an entry");
+                            .containsEntry(key, Omission.refused("this release does not import such an entry"));
                 });
     }
 }

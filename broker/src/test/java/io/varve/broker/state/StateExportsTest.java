@@ -34,12 +34,12 @@ class StateExportsTest {
         }
 
         @Override
-        public CompletableFuture<Map<String, String>> put(List<StateEntry> entries, String link) {
+        public CompletableFuture<Map<String, Omission>> put(List<StateEntry> entries, String link) {
             throw new AssertionError();
         }
 
         @Override
-        public CompletableFuture<Map<String, String>> remove(List<StateEntry> entries) {
+        public CompletableFuture<Map<String, Omission>> remove(List<StateEntry> entries) {
             throw new AssertionError();
         }
     }

@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.AuditLog;
 import io.varve.broker.security.Caller;
+import io.varve.broker.state.Omission;
 import io.varve.broker.state.SchemaFloor;
 import io.varve.broker.state.StateKind;
 import io.varve.proto.state.v1.StateEntry;
@@ -54,7 +55,7 @@ record RegistryCopy(LogTail tail, TopicChoice topics, AuditLog audit) implements
     }
 
     @Override
-    public CompletableFuture<Map<String, String>> put(List<StateEntry> entries, String link) {
+    public CompletableFuture<Map<String, Omission>> put(List<StateEntry> entries, String link) {
         boolean raises = entries.stream().anyMatch(entry -> entry.getKey().equals(SchemaFloor.KEY))
                 && (link.isEmpty() || topics.isStandby());
         return (raises
@@ -67,7 +68,7 @@ record RegistryCopy(LogTail tail, TopicChoice topics, AuditLog audit) implements
                         .orElseGet(() -> CompletableFuture.completedFuture(Map.of())));
     }
 
-    private CompletableFuture<Map<String, String>> choose(String choice, String link) {
+    private CompletableFuture<Map<String, Omission>> choose(String choice, String link) {
         if (topics.choice().equals(Optional.of(choice))) {
             return CompletableFuture.completedFuture(Map.of());
         }
@@ -82,13 +83,13 @@ record RegistryCopy(LogTail tail, TopicChoice topics, AuditLog audit) implements
                     if (error.getRetriable() || error.getOutcome() == Outcome.OUTCOME_INDETERMINATE) {
                         throw new BrokerException(error);
                     }
-                    return Map.of(TOPIC, error.getMessage());
+                    return Map.of(TOPIC, Omission.refused(error.getMessage()));
                 });
     }
 
     /** The floor never falls, and the copied records still need the topic. */
     @Override
-    public CompletableFuture<Map<String, String>> remove(List<StateEntry> entries) {
+    public CompletableFuture<Map<String, Omission>> remove(List<StateEntry> entries) {
         return CompletableFuture.completedFuture(Map.of());
     }
 }

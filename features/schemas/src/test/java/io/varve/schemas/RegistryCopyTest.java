@@ -4,6 +4,7 @@ package io.varve.schemas;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.varve.broker.state.Omission;
 import io.varve.broker.state.SchemaFloor;
 import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.image.LinkSpec;
@@ -25,7 +26,7 @@ class RegistryCopyTest {
     @AutoClose
     private final TestRegistry target = new TestRegistry();
 
-    private static Map<String, String> copy(TestRegistry from, TestRegistry to, String link) {
+    private static Map<String, Omission> copy(TestRegistry from, TestRegistry to, String link) {
         return to.registry
                 .state()
                 .put(from.registry.state().read(ByteString.EMPTY).join().getEntriesList(), link)

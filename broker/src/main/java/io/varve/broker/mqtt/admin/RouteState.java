@@ -6,6 +6,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.varve.broker.admin.AdminContext;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.mqtt.MqttViews;
+import io.varve.broker.state.Omission;
 import io.varve.broker.state.StateKind;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MqttRoute;
@@ -59,8 +60,8 @@ record RouteState(AdminContext context) implements StateKind {
     }
 
     @Override
-    public CompletableFuture<Map<String, String>> put(List<StateEntry> entries, String link) {
-        Map<String, String> leftOut = new ConcurrentHashMap<>();
+    public CompletableFuture<Map<String, Omission>> put(List<StateEntry> entries, String link) {
+        Map<String, Omission> leftOut = new ConcurrentHashMap<>();
         List<MqttRoute> wanted = new ArrayList<>();
         for (StateEntry entry : entries) {
             try {
@@ -74,10 +75,11 @@ record RouteState(AdminContext context) implements StateKind {
                     wanted.add(MqttRouteCodec.route(
                             copy.setTopicId(Uuids.toBytes(topic.get().id())).build()));
                 } else {
-                    leftOut.put(entry.getKey(), "its topic " + copy.getTopicName() + " was not copied");
+                    leftOut.put(
+                            entry.getKey(), Omission.refused("its topic " + copy.getTopicName() + " was not copied"));
                 }
             } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
-                leftOut.put(entry.getKey(), "its copy is damaged");
+                leftOut.put(entry.getKey(), Omission.refused("its copy is damaged"));
             }
         }
         return each(wanted, route -> add(route, leftOut))
@@ -86,7 +88,7 @@ record RouteState(AdminContext context) implements StateKind {
     }
 
     /** No route covers a later one, so adding routes in their order reproduces that order. */
-    private CompletableFuture<Void> reorder(List<MqttRoute> wanted, Map<String, String> leftOut) {
+    private CompletableFuture<Void> reorder(List<MqttRoute> wanted, Map<String, Omission> leftOut) {
         List<MqttRoute> actual =
                 routes().list().stream().filter(wanted::contains).toList();
         List<MqttRoute> moved = wanted.stream().filter(actual::contains).toList();
@@ -96,7 +98,7 @@ record RouteState(AdminContext context) implements StateKind {
                 .thenCompose(removed -> each(rest, route -> add(route, leftOut)));
     }
 
-    private CompletableFuture<Void> add(MqttRoute route, Map<String, String> leftOut) {
+    private CompletableFuture<Void> add(MqttRoute route, Map<String, Omission> leftOut) {
         if (routes().list().contains(route)) {
             return CompletableFuture.completedFuture(null);
         }
@@ -107,13 +109,13 @@ record RouteState(AdminContext context) implements StateKind {
                     if (error.getRetriable() || error.getOutcome() == Outcome.OUTCOME_INDETERMINATE) {
                         throw new BrokerException(error);
                     }
-                    leftOut.put(PREFIX + route.filter(), error.getMessage());
+                    leftOut.put(PREFIX + route.filter(), Omission.refused(error.getMessage()));
                     return null;
                 });
     }
 
     @Override
-    public CompletableFuture<Map<String, String>> remove(List<StateEntry> entries) {
+    public CompletableFuture<Map<String, Omission>> remove(List<StateEntry> entries) {
         return each(entries, entry -> removeRoute(entry.getKey().substring(PREFIX.length())))
                 .thenApply(done -> Map.of());
     }

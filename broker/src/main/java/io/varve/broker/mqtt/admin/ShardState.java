@@ -8,6 +8,7 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.mqtt.MqttSetup;
 import io.varve.broker.mqtt.MqttViews;
+import io.varve.broker.state.Omission;
 import io.varve.broker.state.StateKind;
 import io.varve.mqttcoordinator.MqttNode;
 import io.varve.mqttcoordinator.link.Calls;
@@ -115,16 +116,16 @@ record ShardState(String name, List<String> prefixes, AdminContext context, Mqtt
     }
 
     @Override
-    public CompletableFuture<Map<String, String>> put(List<StateEntry> entries, String link) {
+    public CompletableFuture<Map<String, Omission>> put(List<StateEntry> entries, String link) {
         return change(entries, (request, entry) -> request.setLink(link).addPut(entry));
     }
 
     @Override
-    public CompletableFuture<Map<String, String>> remove(List<StateEntry> entries) {
+    public CompletableFuture<Map<String, Omission>> remove(List<StateEntry> entries) {
         return change(entries, (request, entry) -> request.addRemove(entry.getKey()));
     }
 
-    private CompletableFuture<Map<String, String>> change(
+    private CompletableFuture<Map<String, Omission>> change(
             List<StateEntry> entries, BiConsumer<CopyShardState.Builder, StateEntry> add) {
         List<List<StateEntry>> batches = new ArrayList<>();
         for (String prefix : prefixes) {
@@ -140,13 +141,13 @@ record ShardState(String name, List<String> prefixes, AdminContext context, Mqtt
                 }
             }
         }
-        Map<String, String> leftOut = new ConcurrentHashMap<>();
+        Map<String, Omission> leftOut = new ConcurrentHashMap<>();
         return RouteState.each(
                         batches,
                         batch -> setup.readyForImport()
                                 .thenCompose(ready -> send(batch, add))
-                                .thenAccept(
-                                        answers -> answers.forEach(answer -> leftOut.putAll(answer.getLeftOutMap()))))
+                                .thenAccept(answers -> answers.forEach(answer -> answer.getLeftOutMap()
+                                        .forEach((key, why) -> leftOut.put(key, Omission.refused(why))))))
                 .thenApply(done -> leftOut);
     }
 

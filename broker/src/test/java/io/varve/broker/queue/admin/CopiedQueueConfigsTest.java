@@ -37,7 +37,7 @@ class CopiedQueueConfigsTest {
             var kept = configs.remove(configs.read(ByteString.EMPTY).join().getEntriesList())
                     .join();
 
-            assertThat(kept.get("queue " + AdminFixture.QUEUE)).contains("has state");
+            assertThat(kept.get("queue " + AdminFixture.QUEUE).why()).contains("has state");
             assertThat(image.get().hasGroupConfig(AdminFixture.QUEUE)).isTrue();
         }
     }

@@ -2,8 +2,7 @@
 package io.varve.mirror.link;
 
 import com.google.protobuf.ByteString;
-import io.varve.broker.state.AccessState;
-import io.varve.broker.state.ConfigState;
+import io.varve.broker.state.Omission;
 import io.varve.broker.state.SchemaFloor;
 import io.varve.broker.state.StateKind;
 import io.varve.broker.state.StateKind.Stage;
@@ -33,9 +32,6 @@ final class KindCopy {
 
     /** The limit for the entries and pages of one kind, whose hashes take 8 bytes each. */
     private static final int MAX_KEYS = 2_000_000;
-
-    /** The reasons for leaving an entry out that are no loss. */
-    private static final Set<String> KEPT = Set.of(AccessState.KEPT_SUPER_USER, ConfigState.KEPT_QUEUE);
 
     enum Mode {
         REGULAR,
@@ -136,11 +132,7 @@ final class KindCopy {
             page.getEntriesList().stream()
                     .filter(entry -> !entry.getValue().equals(values.get(entry.getKey()))
                             && !entry.getKey().equals(SchemaFloor.KEY))
-                    .forEach(entry -> omit(
-                            entry.getKey(),
-                            values.containsKey(entry.getKey())
-                                    ? "it has another value here"
-                                    : "this cluster lacks it"));
+                    .forEach(entry -> noteDifference(entry.getKey()));
             return Run.done();
         }
         // X27: an entry is recorded before it is written, and forgotten when neither cluster has it.
@@ -175,9 +167,22 @@ final class KindCopy {
                                 .thenAccept(leftOut -> leftOut.forEach(this::omit))));
     }
 
-    private void omit(String key, String why) {
+    private void noteDifference(String key) {
+        boolean isHere = values.containsKey(key);
+        noteMissing(key, isHere, isHere ? "it has another value here" : "this cluster lacks it");
+    }
+
+    private void omit(String key, Omission omission) {
+        boolean isKept = switch (omission.cause()) {
+            case KEPT_SUPER_USER, KEPT_QUEUE -> true;
+            case NOT_ENFORCED, REFUSED -> false;
+        };
+        noteMissing(key, isKept, omission.why());
+    }
+
+    /** @param isKept whether this cluster has its own version of the entry, which is no loss */
+    private void noteMissing(String key, boolean isKept, String why) {
         lacksDeny |= key.startsWith("acl deny ") || key.startsWith("role ");
-        boolean isKept = mode == Mode.COMPARE ? values.containsKey(key) : KEPT.contains(why);
         missing.add(isKept ? "STATE_DIFFERS" : "STATE_SKIPPED", subject(), key + " is not copied: " + why, "");
     }
 
@@ -201,8 +206,8 @@ final class KindCopy {
                 : state.writes
                         .confirm(run, link)
                         .thenCompose(confirmed -> state.writes.write(run, link, () -> kind.remove(gone)))
-                        .thenAccept(kept -> kept.forEach((key, why) ->
-                                leftovers.add(Provenance.removed(subject(), key, "the link keeps it: " + why))));
+                        .thenAccept(kept -> kept.forEach((key, omission) -> leftovers.add(
+                                Provenance.removed(subject(), key, "the link keeps it: " + omission.why()))));
     }
 
     private boolean isCopied(StateEntry entry) {

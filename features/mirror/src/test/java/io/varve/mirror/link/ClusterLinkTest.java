@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.varve.broker.state.AccessState;
 import io.varve.broker.state.BackupKey;
 import io.varve.broker.state.ClusterState;
+import io.varve.broker.state.Omission;
 import io.varve.broker.state.SchemaFloor;
 import io.varve.broker.state.StateKind;
 import io.varve.broker.state.StateKind.Stage;
@@ -80,13 +80,13 @@ class ClusterLinkTest {
         }
 
         @Override
-        public CompletableFuture<Map<String, String>> put(List<StateEntry> entries, String link) {
-            Map<String, String> leftOut = new TreeMap<>();
+        public CompletableFuture<Map<String, Omission>> put(List<StateEntry> entries, String link) {
+            Map<String, Omission> leftOut = new TreeMap<>();
             for (StateEntry entry : entries) {
                 if (entry.getKey().endsWith("refused")) {
-                    leftOut.put(entry.getKey(), "it is invalid");
+                    leftOut.put(entry.getKey(), Omission.refused("it is invalid"));
                 } else if (entry.getKey().equals("user admin")) {
-                    leftOut.put(entry.getKey(), AccessState.KEPT_SUPER_USER);
+                    leftOut.put(entry.getKey(), Omission.KEPT_SUPER_USER);
                 } else {
                     items.put(entry.getKey(), link);
                 }
@@ -95,7 +95,7 @@ class ClusterLinkTest {
         }
 
         @Override
-        public CompletableFuture<Map<String, String>> remove(List<StateEntry> entries) {
+        public CompletableFuture<Map<String, Omission>> remove(List<StateEntry> entries) {
             entries.forEach(entry -> items.remove(entry.getKey()));
             return CompletableFuture.completedFuture(Map.of());
         }

@@ -14,6 +14,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.ClientText;
 import io.varve.broker.state.AccessState;
+import io.varve.broker.state.Omission;
 import io.varve.broker.state.RestoreMarker;
 import io.varve.broker.state.StateKind;
 import io.varve.metadata.command.CommandBody.AlterEntityConfigs;
@@ -41,12 +42,57 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
-/** One request's part in restoring the state of a cluster (O26). All progress is in the {@link RestoreMarker}. <i>Confined to the loop.</i> */
+/**
+ * One request's part in restoring the state of a cluster (O26). All progress is in the {@link RestoreMarker}. <i>Confined to the loop.</i>
+ *
+ * <ol>
+ *   <li>{@link #describe} lists the kinds of state for the plan.
+ *   <li>{@link #begin} copies the point, records the choice, and imports what precedes the topics, which {@link Restorer} then restores.
+ *   <li>{@link #importPages} imports one page of the other kinds for each request.
+ *   <li>{@link #finish} enables the backup, records the end, and deletes the copy of the point.
+ * </ol>
+ */
 record ClusterRestore(Bucket bucket, BackupPort port, RestoreNotes notes, boolean force, List<String> callerSerials) {
     private static final String REPEAT = "repeat varve remote restore --cluster --execute with its earlier options";
 
+    /** How far the restore has come, which follows from the marker and the topics. */
+    private enum Phase {
+        NONE,
+        /** The marker names a point, but no restored topic exists. */
+        CHOSEN,
+        /** Some topics are being restored. */
+        TOPICS,
+        /** The topics are restored, and the state follows. */
+        STATE,
+        FINISHED
+    }
+
+    /** What became of one page. Every outcome but the first has a note, and leaves its kind pending. */
+    private enum PageOutcome {
+        IMPORTED,
+        /** It is damaged, or this node lacks its key. */
+        UNREADABLE,
+        /** C5 */
+        REVOKES_CALLER,
+        /** C4: another attempt could import more of the users and ACLs. */
+        WITHHELD,
+        /** It kept failing, and the request is forced. */
+        GIVEN_UP
+    }
+
     private RestoreMarker marker() {
         return RestoreMarker.of(port.image());
+    }
+
+    private Phase phase() {
+        if (marker().has(FINISHED)) {
+            return Phase.FINISHED;
+        } else if (!marker().has(POINT)) {
+            return Phase.NONE;
+        } else if (hasTopic(TopicImage::isRestoring)) {
+            return Phase.TOPICS;
+        }
+        return hasTopic(topic -> topic.restore().isPresent()) ? Phase.STATE : Phase.CHOSEN;
     }
 
     private boolean hasTopic(Predicate<TopicImage> test) {
@@ -67,8 +113,10 @@ record ClusterRestore(Bucket bucket, BackupPort port, RestoreNotes notes, boolea
 
     /** Whether an earlier request has chosen the point. Deleting all topics of an unfinished restore allows another choice. */
     boolean isBegun() {
-        return marker().has(FINISHED)
-                || (marker().has(POINT) && hasTopic(topic -> topic.restore().isPresent()));
+        return switch (phase()) {
+            case NONE, CHOSEN -> false;
+            case TOPICS, STATE, FINISHED -> true;
+        };
     }
 
     /** Returns the point of the restore that was begun. Once that has finished, the point has no topics, so that deleted ones stay deleted. */
@@ -144,19 +192,25 @@ record ClusterRestore(Bucket bucket, BackupPort port, RestoreNotes notes, boolea
 
     /** Copies the point, which a running source soon deletes, records the choice, and imports what precedes the topics. Returns the copy. */
     CompletableFuture<RestorePoint> begin(RestorePoint point, RestoreMarker planned) {
+        Predicate<StateKind> isEarly = kind -> kind.stage() == StateKind.Stage.BEFORE_TOPICS && !kind.isSealed();
+        return copyPoint(point.writer(), planned)
+                .thenCompose(copied -> recordChoice(planned))
+                .thenCompose(recorded -> importPages(isEarly, 0))
+                .thenApply(imported -> new RestorePoint(
+                        bucket, point.writer(), copyOf(marker()), point.listed(), point.content(), point.isCut()));
+    }
+
+    private CompletableFuture<Void> copyPoint(String writer, RestoreMarker planned) {
         String origin = planned.get(POINT);
         Function<String, CompletableFuture<?>> copy = key -> !key.startsWith(origin)
                 ? Bucket.done()
                 : bucket.call(store -> store.copy(key, copyOf(planned) + key.substring(origin.length())));
-        CompletableFuture<Void> marked = isBegun()
-                ? Bucket.done()
-                : bucket.walk(Keys.cluster(point.writer()), object -> copy.apply(object.key()))
-                        .thenCompose(copied -> isBegun() ? Bucket.done() : mark(true, planned.fields()));
-        Predicate<StateKind> isEarly = kind -> kind.stage() == StateKind.Stage.BEFORE_TOPICS && !kind.isSealed();
-        return marked.thenRun(() -> require(marker().get(POINT).equals(origin), "another restore has begun"))
-                .thenCompose(done -> importPages(isEarly, 0))
-                .thenApply(imported -> new RestorePoint(
-                        bucket, point.writer(), copyOf(marker()), point.listed(), point.content(), point.isCut()));
+        return isBegun() ? Bucket.done() : bucket.walk(Keys.cluster(writer), object -> copy.apply(object.key()));
+    }
+
+    private CompletableFuture<Void> recordChoice(RestoreMarker planned) {
+        return (isBegun() ? Bucket.done() : mark(true, planned.fields()))
+                .thenRun(() -> require(marker().get(POINT).equals(planned.get(POINT)), "another restore has begun"));
     }
 
     static CompletableFuture<RestoreClusterStateResponse> step(
@@ -170,9 +224,12 @@ record ClusterRestore(Bucket bucket, BackupPort port, RestoreNotes notes, boolea
     }
 
     private CompletableFuture<Void> step(String name, int page) {
-        require(
-                marker().has(POINT) && (marker().has(FINISHED) || force || !hasTopic(TopicImage::isRestoring)),
-                "the cluster's state cannot be restored before its topics");
+        boolean isDue = switch (phase()) {
+            case NONE -> false;
+            case TOPICS -> force;
+            case CHOSEN, STATE, FINISHED -> true;
+        };
+        require(isDue, "the cluster's state cannot be restored before its topics");
         return name.isEmpty() ? finish() : importPages(kind -> kind.name().equals(name), page);
     }
 
@@ -183,9 +240,11 @@ record ClusterRestore(Bucket bucket, BackupPort port, RestoreNotes notes, boolea
         return bucket.each(pending(marker).stream().filter(kinds).toList(), 1, kind -> {
             require(page >= 0 && page < pages(marker, kind), "the state " + kind.name() + " has no page " + page);
             return read(marker, kind, page)
-                    .thenCompose(entries ->
-                            entries.isEmpty() ? completedFuture(false) : put(kind, entries.get(), deadlineMillis))
-                    .thenCompose(isImported -> {
+                    .thenCompose(entries -> entries.isEmpty()
+                            ? completedFuture(PageOutcome.UNREADABLE)
+                            : put(kind, entries.get(), deadlineMillis))
+                    .thenCompose(outcome -> {
+                        boolean isImported = outcome == PageOutcome.IMPORTED;
                         // Page 0 begins another attempt.
                         boolean isWhole = isImported && (page == 0 || !marker.has(LOST + kind.name()));
                         Map<String, String> changes = new TreeMap<>();
@@ -219,40 +278,40 @@ record ClusterRestore(Bucket bucket, BackupPort port, RestoreNotes notes, boolea
                 });
     }
 
-    /** The coordinators of a new cluster are still loading, so a failure is retried. */
-    private CompletableFuture<Boolean> put(StateKind kind, List<StateEntry> entries, long deadlineMillis) {
+    private CompletableFuture<PageOutcome> put(StateKind kind, List<StateEntry> entries, long deadlineMillis) {
         if (!pending(marker()).contains(kind)) {
-            return completedFuture(true);
+            return completedFuture(PageOutcome.IMPORTED);
         }
         for (String serial : callerSerials) { // C5
             if (entries.stream().anyMatch(entry -> entry.getKey().equals(AccessState.REVOKED + serial))) {
                 noteKind(
                         kind.name(),
                         "the backup revokes your certificate " + serial + "; repeat the command with another login");
-                return completedFuture(false);
+                return completedFuture(PageOutcome.REVOKES_CALLER);
             }
         }
         return bucket.onLoop(completedFuture(entries).thenCompose(all -> kind.put(all, "")))
-                .thenApply(omitted -> {
-                    new TreeMap<>(omitted)
-                            .forEach((key, why) ->
-                                    notes.add(key + " is left out: " + why, !why.equals(AccessState.KEPT_SUPER_USER)));
-                    // C4: access stays pending if another attempt could import more.
-                    var neverImported = List.of(AccessState.KEPT_SUPER_USER, AccessState.NOT_ENFORCED);
-                    return !kind.name().equals(AccessState.NAME) || neverImported.containsAll(omitted.values());
-                })
-                .exceptionallyCompose(failure -> {
-                    if (bucket.nowMillis() < deadlineMillis && !bucket.isClosed()) {
-                        return bucket.after(bucket.settings.tickMillis())
-                                .thenCompose(later -> put(kind, entries, deadlineMillis));
-                    }
-                    String why = Bucket.errorOf(failure).getMessage();
-                    require(
-                            force,
-                            "the state " + kind.name() + " cannot be imported, and only --force omits it: " + why);
-                    noteKind(kind.name(), why);
-                    return completedFuture(false);
-                });
+                .thenApply(omitted -> noteOmissions(kind, omitted))
+                // The coordinators of a new cluster are still loading, so a failure is retried.
+                .exceptionallyCompose(failure -> bucket.nowMillis() < deadlineMillis && !bucket.isClosed()
+                        ? bucket.after(bucket.settings.tickMillis())
+                                .thenCompose(later -> put(kind, entries, deadlineMillis))
+                        : completedFuture(giveUp(kind, failure)));
+    }
+
+    private PageOutcome noteOmissions(StateKind kind, Map<String, Omission> omitted) {
+        new TreeMap<>(omitted)
+                .forEach((key, omission) -> notes.add(
+                        key + " is left out: " + omission.why(), omission.cause() != Omission.Cause.KEPT_SUPER_USER));
+        boolean isRefused = omitted.values().stream().anyMatch(omission -> omission.cause() == Omission.Cause.REFUSED);
+        return isRefused && kind.name().equals(AccessState.NAME) ? PageOutcome.WITHHELD : PageOutcome.IMPORTED;
+    }
+
+    private PageOutcome giveUp(StateKind kind, Throwable failure) {
+        String why = Bucket.errorOf(failure).getMessage();
+        require(force, "the state " + kind.name() + " cannot be imported, and only --force omits it: " + why);
+        noteKind(kind.name(), why);
+        return PageOutcome.GIVEN_UP;
     }
 
     private void noteKind(String kind, String why) {
@@ -268,12 +327,17 @@ record ClusterRestore(Bucket bucket, BackupPort port, RestoreNotes notes, boolea
                     + " correct the cause and repeat the command, or add --force to give up the missing MQTT state");
             return Bucket.done();
         }
-        return (marker().has(FINISHED)
-                        ? Bucket.done()
-                        : enableBackup().thenCompose(enabled -> mark(false, Map.of(FINISHED, "true"))))
-                .thenCompose(finished -> pending(marker()).isEmpty() && !hasTopic(TopicImage::isRestoring)
-                        ? bucket.walk(marker().get(COPY), object -> bucket.call(store -> store.delete(object.key())))
-                        : Bucket.done());
+        return phase() == Phase.FINISHED
+                ? deleteCopyIfUnused()
+                : enableBackup()
+                        .thenCompose(enabled -> mark(false, Map.of(FINISHED, "true")))
+                        .thenCompose(finished -> deleteCopyIfUnused());
+    }
+
+    private CompletableFuture<Void> deleteCopyIfUnused() {
+        return pending(marker()).isEmpty() && !hasTopic(TopicImage::isRestoring)
+                ? bucket.walk(marker().get(COPY), object -> bucket.call(store -> store.delete(object.key())))
+                : Bucket.done();
     }
 
     private CompletableFuture<Void> enableBackup() {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.varve.broker.checkpoint.GroupOffsets;
 import io.varve.broker.checkpoint.NamedPartition;
+import io.varve.broker.state.Omission;
 import io.varve.broker.state.SchemaFloor;
 import io.varve.broker.state.StateKind;
 import io.varve.metadata.NewTopicSpec;
@@ -78,12 +79,12 @@ class ClusterPointsTest {
         }
 
         @Override
-        public CompletableFuture<Map<String, String>> put(List<StateEntry> entries, String link) {
+        public CompletableFuture<Map<String, Omission>> put(List<StateEntry> entries, String link) {
             throw new UnsupportedOperationException();
         }
 
         @Override
-        public CompletableFuture<Map<String, String>> remove(List<StateEntry> entries) {
+        public CompletableFuture<Map<String, Omission>> remove(List<StateEntry> entries) {
             throw new UnsupportedOperationException();
         }
     }

@@ -11,6 +11,7 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.state.AccessState;
 import io.varve.broker.state.BackupKey;
 import io.varve.broker.state.ClusterState;
+import io.varve.broker.state.Omission;
 import io.varve.broker.state.RestoreMarker;
 import io.varve.broker.state.SchemaFloor;
 import io.varve.broker.state.StateKind;
@@ -52,7 +53,7 @@ class ClusterRestoreTest {
     private int version = 1;
     private int failures;
     private List<String> serials = List.of();
-    private String refusal = AccessState.KEPT_SUPER_USER;
+    private Omission refusal = Omission.KEPT_SUPER_USER;
 
     /** Exports the current version, in two pages if it is bulk. */
     private final class Kind implements StateKind {
@@ -93,7 +94,7 @@ class ClusterRestoreTest {
         }
 
         @Override
-        public CompletableFuture<Map<String, String>> put(List<StateEntry> entries, String link) {
+        public CompletableFuture<Map<String, Omission>> put(List<StateEntry> entries, String link) {
             if (failures-- > 0) {
                 throw new BrokerException(ErrorReason.ERROR_REASON_COORDINATOR_NOT_AVAILABLE, "it is loading");
             }
@@ -102,7 +103,7 @@ class ClusterRestoreTest {
         }
 
         @Override
-        public CompletableFuture<Map<String, String>> remove(List<StateEntry> entries) {
+        public CompletableFuture<Map<String, Omission>> remove(List<StateEntry> entries) {
             throw new UnsupportedOperationException();
         }
     }
@@ -248,9 +249,9 @@ class ClusterRestoreTest {
     @Test
     void shouldImportWithheldUsersWhenTheCommandIsRepeated() { // C4
         BackupWorld next = withKey(old.successor(), KEY);
-        refusal = "a revocation was refused";
-        assertThat(restore(next, "")).singleElement().asString().contains(refusal);
-        refusal = AccessState.NOT_ENFORCED;
+        refusal = Omission.refused("a revocation was refused");
+        assertThat(restore(next, "")).singleElement().asString().contains(refusal.why());
+        refusal = Omission.NOT_ENFORCED;
         imported.clear();
 
         assertThat(restore(next, "")).hasSize(1);

@@ -9,6 +9,7 @@ import io.varve.broker.security.AuditLog;
 import io.varve.broker.state.AccessState;
 import io.varve.broker.state.BackupKey;
 import io.varve.broker.state.ClusterState;
+import io.varve.broker.state.Omission;
 import io.varve.broker.state.StateKind;
 import io.varve.metadata.image.ClusterConfigs;
 import io.varve.metadata.image.SnapshotCodec;
@@ -57,13 +58,13 @@ class ReleasedRestoreTest {
         }
 
         @Override
-        public CompletableFuture<Map<String, String>> put(List<StateEntry> entries, String link) {
+        public CompletableFuture<Map<String, Omission>> put(List<StateEntry> entries, String link) {
             imported.add(name);
             return CompletableFuture.completedFuture(Map.of());
         }
 
         @Override
-        public CompletableFuture<Map<String, String>> remove(List<StateEntry> entries) {
+        public CompletableFuture<Map<String, Omission>> remove(List<StateEntry> entries) {
             throw new UnsupportedOperationException();
         }
     }
