@@ -16,6 +16,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -245,6 +247,30 @@ class PartitionLogTest extends LogFixture {
 
         assertThat(log.producerSnapshot(11)).isEmpty();
         assertThat(log.producerSnapshot(12)).isPresent();
+    }
+
+    @Test
+    void shouldKeepFewSnapshotsWhileCheckpointsFailAndMoveOnAfterwards() throws Exception { // P41
+        create(LogSettings.DEFAULT);
+        append(log, 100, new ArrayList<>());
+        log.flush().join();
+        log.checkpointHighWatermark(200);
+        for (long start = 2; start <= 100; start += 2) {
+            log.writeProducerSnapshot(start, ByteBuffer.allocate(1));
+            files.failAfter(SimFs.Operation.RENAME, 1);
+            if (log.expireBelow(start, 200)
+                    .handle((moved, failure) -> failure == null)
+                    .join()) {
+                assertThatThrownBy(directory::checkpoint).isInstanceOf(LogException.class);
+            }
+        }
+
+        Set<Long> kept = new TreeSet<>();
+        for (long end = 0; end <= 100; end++) {
+            log.producerSnapshot(end).ifPresent(snapshot -> kept.add(snapshot.endOffset()));
+        }
+        assertThat(kept).hasSizeLessThanOrEqualTo(10).contains(log.logStartOffset());
+        assertThat(log.expireBelow(100, 200).join()).isEqualTo(100);
     }
 
     /** Advances the start to 12 in steps of 2, of which only the first gets a successful checkpoint. */

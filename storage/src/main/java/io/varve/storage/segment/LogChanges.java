@@ -231,6 +231,9 @@ final class LogChanges {
         long highest = Math.min(highWatermark, state.offsets.writtenEnd());
         long start = Math.max(Math.min(offset, highest), state.offsets.start());
         if (start > state.offsets.start()) {
+            if (state.offsets.hasTooManyStarts()) {
+                state.offsets.checkpointStart(); // P41
+            }
             if (start > state.offsets.segmentFlushedEnd()) {
                 writer.flushOrFail(); // I10
             }

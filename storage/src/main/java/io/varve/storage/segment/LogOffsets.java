@@ -19,6 +19,8 @@ import java.util.stream.LongStream;
 final class LogOffsets {
     private static final long NO_RESET = -1;
     private static final long[] NO_STARTS = {};
+    /** Each start to which a crash can revert the log keeps a producer snapshot. */
+    private static final int OFFERED_STARTS_MAX = 8;
 
     private final LogHome home;
     private volatile long start;
@@ -103,6 +105,11 @@ final class LogOffsets {
         if (offeredStarts.length > 1) {
             offeredStarts = new long[] {checkpoint.logStartOffset()};
         }
+    }
+
+    /** Whether so many checkpoints have failed that the start must not move before one succeeds. */
+    synchronized boolean hasTooManyStarts() {
+        return offeredStarts.length >= OFFERED_STARTS_MAX;
     }
 
     /** Returns the log start offset, and those to which a crash can revert it. */
