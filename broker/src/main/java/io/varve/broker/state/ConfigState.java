@@ -41,6 +41,7 @@ public final class ConfigState extends MetadataKind {
     private static final Set<String> COPIED = Set.of(
             ClusterConfigCatalog.NUM_PARTITIONS,
             ClusterConfigCatalog.REPLICATION_FACTOR,
+            ClusterConfigCatalog.DELETE_TOPIC_ENABLE,
             ClusterConfigCatalog.COMPACTION_RATE,
             ClusterConfigCatalog.SCRUB_RATE,
             ClusterConfigCatalog.HEALING_REPLACE_AFTER_MS,

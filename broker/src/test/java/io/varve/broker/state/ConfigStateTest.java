@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.varve.broker.fixture.TestBroker;
 import io.varve.metadata.Controller;
 import io.varve.metadata.access.UserImage;
+import io.varve.metadata.image.ClusterConfigs;
 import io.varve.metadata.image.EntityType;
 import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.MetadataRecord;
@@ -68,6 +69,16 @@ class ConfigStateTest {
         target.withGroups().withQueues();
         assertThat(kind(target).remove(read(target)).join()).isEmpty();
         assertThat(read(target)).isEmpty();
+    }
+
+    @Test
+    void shouldCopyTheGuardAgainstDeletingTopics() { // D1
+        source.image.plus(config(EntityType.CLUSTER, "", "delete.topic.enable", "false"));
+
+        assertThat(kind(target).put(read(source), "").join()).isEmpty();
+
+        assertThat(ClusterConfigs.of(target.image.get()).isTopicDeletionEnabled())
+                .isFalse();
     }
 
     @Test

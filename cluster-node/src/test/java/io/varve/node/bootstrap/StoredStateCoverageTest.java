@@ -54,7 +54,6 @@ class StoredStateCoverageTest {
                     "A link needs its source's credentials (X2).",
                     "LinkRecord LinkRemovedRecord PromotedTopicRecord PromotedGroupRecord CopiedRecord TopicModeRecord"),
             Map.entry("It has a secret, and a change could lock clients out (C5).", "AccessModeRecord"),
-            Map.entry("It guards the topics of this cluster only.", "delete.topic.enable"),
             Map.entry("It decides what leaves the cluster (C3).", "backup.enable topic.default.remote.storage.enable"),
             Map.entry(
                     "It is set for one investigation or reassignment.",
