@@ -398,10 +398,10 @@ public final class Partition {
                         log.localStartOffset()));
     }
 
-    /** Returns the leader epochs of the local log, oldest first. */
+    /** Returns the leader epochs of both tiers, oldest first. */
     public CompletableFuture<List<EpochEntry>> epochs() {
         CompletableFuture<List<EpochEntry>> answer = new CompletableFuture<>();
-        loop.post(() -> answer.complete(log.epochChain()));
+        loop.post(() -> answer.complete(shell.tiers.epochs()));
         return answer;
     }
 

@@ -3,15 +3,20 @@ package io.varve.broker.queue.admin;
 
 import io.varve.broker.checkpoint.GroupOffsets.Offset;
 import io.varve.broker.checkpoint.NamedPartition;
+import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.security.Caller;
+import io.varve.metadata.image.DataLoss;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.StoredQueuePartition;
+import io.varve.proto.v1.EpochStart;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.LeaderView;
 import io.varve.queue.state.QueueProgress;
-import java.util.HashMap;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +24,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 
 /** Reads the stored start offsets and progress of some queues, within one budget (Q24).  <i>Thread-safe.</i> */
@@ -63,11 +69,12 @@ record QueueExports(QueueCluster cluster, Caller caller) {
         return cluster.image().featureLevel() < FeatureRange.CLUSTER_COPIES
                 ? CompletableFuture.completedFuture(Map.of())
                 : cluster.retrying(caller, () -> cluster.states().export(queue, maxBytes))
-                        .thenApply(this::offsets);
+                        .thenCompose(this::offsets);
     }
 
-    private Map<NamedPartition, Offset> offsets(List<StoredQueuePartition> stored) {
-        Map<NamedPartition, Offset> offsets = new HashMap<>();
+    private CompletableFuture<Map<NamedPartition, Offset>> offsets(List<StoredQueuePartition> stored) {
+        Map<NamedPartition, Offset> offsets = new ConcurrentHashMap<>();
+        List<CompletableFuture<?>> checks = new ArrayList<>();
         Set<UUID> seen = new HashSet<>();
         for (StoredQueuePartition one : stored) {
             var state = one.getDescription();
@@ -80,20 +87,53 @@ record QueueExports(QueueCluster cluster, Caller caller) {
                 IntStream.range(one.getInitialPartitions(), topic.partitions().size())
                         .forEach(added -> offsets.put(new NamedPartition(topic.name(), added), new Offset(0, "")));
             }
-            // Q18: until a core has checked the state, other records may have taken the offsets that it lists as done.
-            int uncleanEpoch = topic.partition(state.getPartition())
-                    .map(PartitionImage::lastUncleanEpoch)
-                    .orElse(0);
-            boolean isUnchecked = one.getCheckedEpoch() > 0 && one.getCheckedEpoch() < uncleanEpoch;
-            var progress = new QueueProgress(one.getProgress()).within(isUnchecked ? 0 : Long.MAX_VALUE);
-            long start = state.getFirstUnfinishedOffset();
-            var notice = topic.dataLoss().get(state.getPartition());
-            if (isUnchecked && notice != null && notice.loss().firstOffsetAtRisk() < start) { // Q24
-                start = notice.loss().firstOffsetAtRisk();
-                progress = QueueProgress.unknown();
-            }
-            offsets.put(new NamedPartition(topic.name(), state.getPartition()), new Offset(start, "", false, progress));
+            var name = new NamedPartition(topic.name(), state.getPartition());
+            checks.add(offset(topic, one).thenAccept(offset -> offsets.put(name, offset)));
         }
-        return offsets;
+        return CompletableFuture.allOf(checks.toArray(CompletableFuture<?>[]::new))
+                .thenApply(checked -> offsets);
+    }
+
+    private CompletableFuture<Offset> offset(TopicImage topic, StoredQueuePartition stored) {
+        long start = stored.getDescription().getFirstUnfinishedOffset();
+        var progress = new QueueProgress(stored.getProgress());
+        int checkedEpoch = stored.getCheckedEpoch();
+        // Q18: until a core has checked the state, other records may have taken the offsets that it lists as done.
+        return topic.partition(stored.getDescription().getPartition())
+                .filter(partition -> checkedEpoch > 0 && checkedEpoch < partition.lastUncleanEpoch())
+                .map(partition -> firstOffsetAtRisk(topic, partition, checkedEpoch)
+                        .thenApply(atRisk -> atRisk < start
+                                ? new Offset(atRisk, "", false, QueueProgress.unknown())
+                                : new Offset(start, "", false, progress.within(0))))
+                .orElseGet(() -> CompletableFuture.completedFuture(new Offset(start, "", false, progress)));
+    }
+
+    /** Q24: the notice is not enough, because an operator may have acknowledged it, or that of an earlier election. */
+    private CompletableFuture<Long> firstOffsetAtRisk(TopicImage topic, PartitionImage partition, int checkedEpoch) {
+        if (!partition.hasLeader()) {
+            return CompletableFuture.failedFuture(new BrokerException(
+                    ErrorReason.ERROR_REASON_LEADER_NOT_AVAILABLE,
+                    "partition " + topic.name() + ":" + partition.partition() + " has no leader"));
+        }
+        DataLoss notice = topic.dataLoss().get(partition.partition());
+        long noticed = notice == null ? Long.MAX_VALUE : notice.loss().firstOffsetAtRisk();
+        return cluster.context().nodes().partition(topic.id(), partition).thenApply(answer -> {
+            if (answer.hasError()) {
+                throw new BrokerException(answer.getError());
+            }
+            return Math.min(noticed, endOfEpoch(answer.getView(), checkedEpoch));
+        });
+    }
+
+    /** Returns where the records of this epoch and of older ones end (P32), or the log start offset if the leader knows none of them. */
+    private static long endOfEpoch(LeaderView log, int epoch) {
+        if (log.getEpochsList().stream().allMatch(entry -> entry.getLeaderEpoch() > epoch)) {
+            return log.getLogStartOffset();
+        }
+        return log.getEpochsList().stream()
+                .filter(entry -> entry.getLeaderEpoch() > epoch)
+                .mapToLong(EpochStart::getStartOffset)
+                .findFirst()
+                .orElse(log.getLogEndOffset());
     }
 }

@@ -31,6 +31,7 @@ import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.image.TopicRestore;
 import io.varve.proto.v1.AlterQueueRequest;
 import io.varve.proto.v1.AppendRequest;
+import io.varve.proto.v1.LeaderView;
 import io.varve.proto.v1.NewRecord;
 import io.varve.queue.core.Ack;
 import io.varve.queue.core.QueueCore;
@@ -48,6 +49,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Both clusters have the same 1,002 records. On the source, offset 0 is unfinished and the next 1,000 are finished. */
 @Tag("slow")
@@ -199,7 +202,7 @@ class QueueCopiesTest {
 
     @Test
     void shouldNotTrustFinishedRecordsAfterAnUncleanElection() { // Q18
-        electUncleanly();
+        electUncleanly(1_002);
 
         assertThat(copy(read(east), west, 1_002)).contains("only a part of its state");
         assertThat(west.first().getLag()).isEqualTo(1_002);
@@ -208,7 +211,7 @@ class QueueCopiesTest {
     @Test
     void shouldNotCopyAStartOffsetAboveTheRecordsThatAnElectionMayHaveReplaced() { // Q24
         work(east, 2, 0, 0);
-        electUncleanly();
+        electUncleanly(1_002);
         var notice = new DataLoss(0, 0, 1, east.first().getLeaderEpoch(), 1, new LossEstimate(501, 501, 0));
         east.node.image.plus(new DataLossRecord(TestDataPlane.TOPIC, notice));
 
@@ -218,11 +221,44 @@ class QueueCopiesTest {
         assertThat(skipped).contains("only a part of its state");
     }
 
-    private void electUncleanly() {
+    @ParameterizedTest
+    @CsvSource({"501, false, 501", "501, true, 501", "-1, false, 0"})
+    void shouldSkipNoReplacedRecordAfterTheNoticeIsAcknowledged(
+            long keptEnd, boolean hasLaterNotice, long next) { // Q24
+        work(east, 2, 0, 0);
+        electUncleanly(keptEnd);
+        if (hasLaterNotice) {
+            var notice = new DataLoss(0, 0, 1, east.first().getLeaderEpoch(), 1, new LossEstimate(900, 900, 0));
+            east.node.image.plus(new DataLossRecord(TestDataPlane.TOPIC, notice));
+        }
+
+        copy(read(east), west, 1_002);
+
+        assertThat(take(west.worker(), 1)).containsExactly(next);
+    }
+
+    @Test
+    void shouldRepeatNoJobBelowTheStartOffsetIfAnElectionReplacedNone() { // Q24
+        work(east, 2, 0, 0);
+        electUncleanly(1_002);
+
+        copy(read(east), west, 1_002);
+
+        assertThat(take(west.worker(), 1)).containsExactly(1_001L);
+    }
+
+    /** @param keptEnd where the new leader says that the earlier epoch ends, or -1 if it does not know that epoch */
+    private void electUncleanly(long keptEnd) {
         PartitionImage old =
                 east.node.image.get().partition(TestDataPlane.TOPIC, 0).orElseThrow();
         int epoch = old.leaderEpoch() + 1;
         east.node.reelect(0);
+        var view = LeaderView.newBuilder().setLogEndOffset(1_002);
+        if (keptEnd >= 0) {
+            view.addEpochsBuilder().setLeaderEpoch(old.leaderEpoch());
+        }
+        view.addEpochsBuilder().setLeaderEpoch(epoch).setStartOffset(keptEnd >= 0 ? keptEnd : 501);
+        east.cluster.leaderView = view.build();
         east.node.image.plus(new PartitionRecord(
                 TestDataPlane.TOPIC,
                 new PartitionImage(
