@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.state;
 
+import com.google.protobuf.ByteString;
 import io.varve.metadata.Controller;
 import io.varve.metadata.command.CommandBody.AlterEntityConfigs;
 import io.varve.metadata.image.EntityType;
@@ -57,6 +58,14 @@ public final class SchemaFloor {
                 .mapToInt(text -> (int) Math.min(Integer.MAX_VALUE, Long.parseLong(text)))
                 .max()
                 .orElse(UNKNOWN);
+    }
+
+    /** Returns the entry of {@link #KIND} for a source with this highest id. */
+    public static StateEntry entry(int highestId) {
+        return StateEntry.newBuilder()
+                .setKey(KEY)
+                .setValue(ByteString.copyFromUtf8(Integer.toString(highestId)))
+                .build();
     }
 
     private static Set<String> stored(MetadataImage image) {

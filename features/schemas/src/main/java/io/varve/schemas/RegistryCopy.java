@@ -39,9 +39,7 @@ record RegistryCopy(LogTail tail, TopicChoice topics, AuditLog audit) implements
             // forever.
             int floor = topics.floor() - (topics.isStandby() ? SchemaFloor.MARGIN : 0);
             var page = StatePage.newBuilder()
-                    .addEntries(entry(
-                            SchemaFloor.KEY,
-                            Integer.toString(Math.max(floor, copy.state().maxId()))));
+                    .addEntries(SchemaFloor.entry(Math.max(floor, copy.state().maxId())));
             topics.choice().ifPresent(choice -> page.addEntries(entry(TOPIC, choice)));
             return page.build();
         });

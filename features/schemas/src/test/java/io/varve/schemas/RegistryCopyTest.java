@@ -70,6 +70,18 @@ class RegistryCopyTest {
     }
 
     @Test
+    void shouldSkipAMillionIdsOfASourceThatTellsNoneAlsoAfterItsLinkIsGone() { // R12
+        target.register("own", "'int'");
+        UUID id = mirror(target, "orders");
+        target.registry
+                .state()
+                .put(List.of(SchemaFloor.entry(SchemaFloor.UNKNOWN)), "east")
+                .join();
+        target.image.plus(new MetadataRecord.TopicModeRecord(id, TopicMode.WRITABLE));
+        assertThat(target.register("a", "'long'")).isEqualTo("{'id':1010001}");
+    }
+
+    @Test
     void shouldAdoptARestoredTopic() {
         source.register("a", "'int'");
         create(target, "_schemas", true);

@@ -12,6 +12,7 @@ import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataRecord.CopiedRecord;
 import io.varve.metadata.image.MirrorLink;
 import io.varve.mirror.api.Findings;
+import io.varve.mirror.api.SourceFailure;
 import io.varve.mirror.link.KindCopy.Mode;
 import io.varve.proto.state.v1.StateEntry;
 import io.varve.proto.state.v1.StatePage;
@@ -113,7 +114,7 @@ final class StateCopy {
                 });
     }
 
-    /** R12: every link does this, and does not wait for records. A source that does not tell its highest id has no effect. */
+    /** R12: every link does this, and does not wait for records. Kafka and older releases cannot tell their highest id, so a high one is assumed. */
     CompletableFuture<Void> copySchemaFloor(Run run) {
         StateKind kind = task.port().state().kind(SchemaFloor.KIND).orElse(null);
         if (kind == null
@@ -122,9 +123,11 @@ final class StateCopy {
             return Run.done();
         }
         return run.await(task.source().state(kind.name(), ByteString.EMPTY))
-                .thenApply(page -> page.map(StatePage::getEntriesList).orElse(List.of()).stream()
-                        .filter(entry -> entry.getKey().equals(SchemaFloor.KEY))
-                        .toList())
+                .thenApply(page -> page.failedAs(SourceFailure.Reason.UNSUPPORTED)
+                        ? List.of(SchemaFloor.entry(SchemaFloor.UNKNOWN))
+                        : page.map(StatePage::getEntriesList).orElse(List.of()).stream()
+                                .filter(entry -> entry.getKey().equals(SchemaFloor.KEY))
+                                .toList())
                 .thenCompose(highest -> run.local(kind.put(highest, task.name())))
                 .thenAccept(leftOut -> {});
     }

@@ -127,6 +127,16 @@ class ClusterLinkTest {
         assertThat(schemas.items()).containsOnlyKeys(SchemaFloor.KEY);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldAssumeHighSchemaIdsOfKafkaButNotOfASourceThatIsLoading(boolean isKafka) { // R12
+        Kind schemas = Kind.in(world.state, SchemaFloor.KIND);
+        Kind.in(world.source.state, SchemaFloor.KIND).set("unreadable");
+        world.source.exportsState = !isKafka;
+        world.run(11);
+        assertThat(schemas.items().containsKey(SchemaFloor.KEY)).isEqualTo(isKafka);
+    }
+
     @Test
     void shouldRemoveOnlyWhatItCopiedAlsoAfterARestart() {
         users.set("own");

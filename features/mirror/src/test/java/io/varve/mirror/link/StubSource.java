@@ -52,6 +52,7 @@ final class StubSource implements Source {
     final Set<String> denied = new TreeSet<>();
 
     final Map<String, Integer> members = new TreeMap<>();
+    boolean exportsState = true;
     final ClusterState state = new ClusterState(() -> new UUID(0, 0).toString(), () -> 0, TestBroker.BACKUP_KEY);
 
     boolean isDown;
@@ -181,6 +182,9 @@ final class StubSource implements Source {
 
     @Override
     public CompletableFuture<Answer<StatePage>> state(String kind, ByteString cursor) {
+        if (!exportsState) {
+            return Source.super.state(kind, cursor);
+        }
         MetadataImage image = new TestImage().get();
         return new StateExports(state, () -> image, () -> false)
                 .read(
