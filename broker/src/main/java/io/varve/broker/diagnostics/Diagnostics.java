@@ -19,6 +19,7 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.machine.FeatureLevels;
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.AdvertisedAddress;
+import io.varve.proto.v1.ClusterCopy;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribeClusterRequest;
 import io.varve.proto.v1.DescribeClusterResponse;
@@ -135,12 +136,14 @@ public final class Diagnostics {
     public CompletableFuture<DescribeProtectionResponse> describeProtection(
             Caller caller, DescribeProtectionRequest request) {
         caller.authorize(request);
-        return snapshot()
-                .thenCombineAsync(
-                        protection.copies(),
-                        (cluster, copies) ->
-                                ProtectionCheck.describe(caller, cluster.image(), health(cluster, List.of()), copies),
-                        context.calls());
+        CompletableFuture<ClusterSnapshot> snapshot = snapshot();
+        CompletableFuture<List<ClusterCopy>> copies = protection.copies();
+        return SingleCopies.find(context.image().get(), context.nodes())
+                .thenCompose(singleCopies -> snapshot.thenCombineAsync(
+                        copies,
+                        (cluster, found) -> ProtectionCheck.describe(
+                                caller, cluster.image(), health(cluster, List.of()), found, singleCopies),
+                        context.calls()));
     }
 
     /** A node that knows that it is stale sends no probe, which would only time out. */

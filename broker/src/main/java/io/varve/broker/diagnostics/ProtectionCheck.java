@@ -57,7 +57,11 @@ public final class ProtectionCheck {
     }
 
     static DescribeProtectionResponse describe(
-            Caller caller, MetadataImage image, DescribeClusterResponse health, List<ClusterCopy> copies) {
+            Caller caller,
+            MetadataImage image,
+            DescribeClusterResponse health,
+            List<ClusterCopy> copies,
+            List<ClusterProblem> singleCopies) {
         var response = DescribeProtectionResponse.newBuilder();
         for (ClusterCopy copy : copies) {
             List<ClusterProblem> problems = new ArrayList<>(copy.getProblemsList());
@@ -69,6 +73,10 @@ public final class ProtectionCheck {
                     .filter(one ->
                             copy.getName().equals(BACKUP) && one.getReason().startsWith("REMOTE_"))
                     .forEach(problems::add);
+            List<ClusterProblem> notices = new ArrayList<>(copy.getNoticesList());
+            if (copy.getName().equals(BACKUP)) {
+                notices.addAll(singleCopies);
+            }
             boolean seesAll = caller.seesTopic("*")
                     && caller.seesGroup("*")
                     && image.topics().all().stream()
@@ -77,7 +85,7 @@ public final class ProtectionCheck {
                     .clearProblems()
                     .addAllProblems(visible(caller, seesAll, problems))
                     .clearNotices()
-                    .addAllNotices(visible(caller, seesAll, copy.getNoticesList())));
+                    .addAllNotices(visible(caller, seesAll, notices)));
         }
         List<ClusterCopy> whole = response.getCopiesList().stream()
                 .filter(ClusterCopy::getWholeCluster)
@@ -86,6 +94,9 @@ public final class ProtectionCheck {
         String summary = whole.isEmpty()
                 ? "No copy of the whole cluster is known here. If it has a standby, ask that cluster, because a source does not know its links."
                 : whole.stream().map(ProtectionCheck::verdict).collect(Collectors.joining(" "));
+        if (!singleCopies.isEmpty()) {
+            summary += " Some records have only one copy, and would be lost with the remote store.";
+        }
         return response.setSummary(summary).build();
     }
 

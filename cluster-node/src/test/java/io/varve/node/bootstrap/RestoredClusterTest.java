@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.AlterClusterConfigsRequest;
+import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.ClusterServiceGrpc;
 import io.varve.proto.v1.ConfigServiceGrpc;
 import io.varve.proto.v1.DescribeProtectionRequest;
@@ -54,6 +55,7 @@ class RestoredClusterTest {
         TestNode next = start("next");
         var enable = AlterClusterConfigsRequest.newBuilder().putSet("backup.enable", "true");
         eventually(() -> ConfigServiceGrpc.newBlockingStub(old.channel()).alterClusterConfigs(enable.build()));
+        awaitPoint(old); // O22: it needs no topic.
         old.create(TestNode.topic("orders", 1, 1));
         append(old);
         int id = register(old, "long");
@@ -64,7 +66,7 @@ class RestoredClusterTest {
                 .setSource(RestoreSource.newBuilder().setCluster(true).setConsistent(true))
                 .setExecute(true)
                 .build());
-        assertThat(plan.getNotesList()).isEmpty();
+        assertThat(plan.getNotesList()).singleElement().asString().contains("does not enforce ACLs");
         for (PendingState state : plan.getPendingStateList()) {
             for (int page = 0; page < state.getPages(); page++) {
                 var request = RestoreClusterStateRequest.newBuilder()
@@ -86,7 +88,12 @@ class RestoredClusterTest {
         await().atMost(LIMIT).untilAsserted(() -> {
             assertThat(ClusterServiceGrpc.newBlockingStub(next.channel())
                             .describeProtection(DescribeProtectionRequest.getDefaultInstance()))
-                    .matches(DescribeProtectionResponse::getComplete);
+                    .matches(DescribeProtectionResponse::getComplete)
+                    .satisfies(response -> assertThat(response.getSummary()).contains("only one copy"))
+                    .satisfies(response -> assertThat(response.getCopies(0).getNoticesList())
+                            .filteredOn(notice -> notice.getReason().equals("ONE_COPY"))
+                            .extracting(ClusterProblem::getSubject)
+                            .containsExactly("topic=orders"));
             assertThat(Scrapes.of(List.of(old)).sum("varve_protection_restore_point_age_seconds"))
                     .isPositive();
         });

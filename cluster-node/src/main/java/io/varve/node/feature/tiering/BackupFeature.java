@@ -7,6 +7,7 @@ import io.varve.broker.diagnostics.NodeProblems;
 import io.varve.broker.error.BrokerException;
 import io.varve.grpc.call.ServiceBinder;
 import io.varve.loop.Loop;
+import io.varve.metadata.image.ClusterConfigs;
 import io.varve.node.feature.Feature;
 import io.varve.node.feature.FeatureContext;
 import io.varve.proto.internal.v1.BackupServiceGrpc;
@@ -23,7 +24,7 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** Checkpoints, purges and restores. They start when the cluster first has a prefix in the store, or when an operator asks about the store. */
+/** Checkpoints, purges and restores. They start when the cluster first has a prefix in the store or enables its backup, or when an operator asks about the store. */
 public final class BackupFeature implements Feature {
 
     private final FeatureContext node;
@@ -73,7 +74,8 @@ public final class BackupFeature implements Feature {
     public void imageChanged() {
         if (broker != null
                 && tiering.isConfigured()
-                && node.image().remoteStoreId().isPresent()
+                && (node.image().remoteStoreId().isPresent()
+                        || ClusterConfigs.of(node.image()).isBackupEnabled())
                 && !isNeeded.getAndSet(true)) {
             node.calls().execute(this::startUnlessStopped);
         }

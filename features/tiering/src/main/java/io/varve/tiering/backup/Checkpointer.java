@@ -81,7 +81,7 @@ final class Checkpointer {
     }
 
     Backups.Protection protection() {
-        return points.protection(topics.isEmpty() ? "the cluster has no tiered topic" : problem);
+        return points.protection(problem);
     }
 
     void tick() {
@@ -95,7 +95,7 @@ final class Checkpointer {
             isBackupEnabled = ClusterConfigs.of(image).isBackupEnabled();
             dueMillis = topics.equals(before) && isBackupEnabled == wasBackupEnabled ? dueMillis : now;
         }
-        if (topics.isEmpty()) {
+        if (topics.isEmpty() && !isBackupEnabled) { // O22: users and configs need no topic.
             completeMillis = now;
         } else if (!isBusy && now >= earliestMillis && (now >= dueMillis || points.isRetryDue())) {
             isBusy = true;

@@ -7,6 +7,7 @@ import io.varve.broker.state.RestoreMarker;
 import io.varve.broker.state.SchemaFloor;
 import io.varve.metadata.MetadataRejection;
 import io.varve.metadata.NewTopicSpec;
+import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.image.TopicRestore;
@@ -39,10 +40,15 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Answers one {@code RestoreTopics} request: it finds the restore point of the selected prefixes, and creates the topics (O18). <i>Confined to the loop.</i> */
 final class RestorePlan {
+    static final String EXPOSED =
+            "this cluster does not enforce ACLs, so every client that can connect may read and change the restored data;"
+                    + " if it is confidential, restore it into a cluster that has security: on and `varve acl mode enforce`";
+
     private final Bucket bucket;
     private final BackupPort port;
     private final RandomGenerator random;
@@ -59,6 +65,7 @@ final class RestorePlan {
     private final RestoreSelection selection;
     private @Nullable RestorePoint point;
     private @Nullable Round common;
+    private boolean isExposed;
 
     RestorePlan(Bucket bucket, BackupPort port, RandomGenerator random, RestoreTopicsRequest request) {
         this.bucket = bucket;
@@ -87,6 +94,7 @@ final class RestorePlan {
                 .thenCompose(current -> selection.run())
                 .thenRun(() -> point = selection.point)
                 .thenCompose(chosen -> measure())
+                .thenRun(() -> isExposed = exposesData())
                 .thenCompose(measured -> bucket.storeId())
                 // Every topic is validated before the first one is created.
                 .thenCompose(id -> bucket.each(List.copyOf(selected.keySet()), Bucket.PARALLEL, name -> plan(name, id))
@@ -95,6 +103,20 @@ final class RestorePlan {
                                 ? raiseSchemaIds().thenCompose(raised -> beginAll(id))
                                 : Bucket.done()))
                 .thenApply(begun -> respond());
+    }
+
+    /** O27: a copy never changes the ACL mode, and only the backup key could show whether its writer enforced ACLs. */
+    private boolean exposesData() {
+        return port.image().security().mode() != AccessMode.ENFORCE
+                && ofOtherClusters().findAny().isPresent();
+    }
+
+    /** Returns the backups that this request would begin to restore, and that another cluster has written. */
+    private Stream<Backup> ofOtherClusters() {
+        return fresh().stream()
+                .map(this::backup)
+                .filter(backup ->
+                        Catalog.state(port.image(), backup.prefix) == RemotePrefixState.REMOTE_PREFIX_STATE_UNOWNED);
     }
 
     private RestoreTopicsResponse respond() {
@@ -114,10 +136,11 @@ final class RestorePlan {
                     .setForced(!point.listed().getReached());
         }
         selection.withoutCheckpoint.forEach(prefix -> response.addOmittedIds(prefix.toString()));
-        return response.addAllTopics(plans.values())
-                .addAllNotes(notes.list())
-                .setWriter(selection.writer)
-                .build();
+        response.addAllNotes(notes.list());
+        if (isExposed) { // The limit on notes must not hide it.
+            response.addNotesBuilder().setMessage(EXPOSED);
+        }
+        return response.addAllTopics(plans.values()).setWriter(selection.writer).build();
     }
 
     private CompletableFuture<Void> measure() {
@@ -164,10 +187,7 @@ final class RestorePlan {
 
     /** R12: the records of another cluster carry its schema ids, whether or not its schemas are restored. */
     private CompletableFuture<Void> raiseSchemaIds() {
-        return fresh().stream()
-                .map(this::backup)
-                .filter(backup ->
-                        Catalog.state(port.image(), backup.prefix) == RemotePrefixState.REMOTE_PREFIX_STATE_UNOWNED)
+        return ofOtherClusters()
                 .map(backup ->
                         backup.newest.hasHighestSchemaId() ? backup.newest.getHighestSchemaId() : SchemaFloor.UNKNOWN)
                 .max(Integer::compare)

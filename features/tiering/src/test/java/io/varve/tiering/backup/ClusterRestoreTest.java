@@ -16,7 +16,10 @@ import io.varve.broker.state.RestoreMarker;
 import io.varve.broker.state.SchemaFloor;
 import io.varve.broker.state.StateKind;
 import io.varve.metadata.NewTopicSpec;
+import io.varve.metadata.access.AccessMode;
+import io.varve.metadata.access.SecretBytes;
 import io.varve.metadata.image.ClusterConfigs;
+import io.varve.metadata.image.MetadataRecord;
 import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.topic.TieringConfigs;
 import io.varve.proto.state.v1.StateEntry;
@@ -183,6 +186,35 @@ class ClusterRestoreTest {
     }
 
     @Test
+    void shouldBackUpAndRestoreUsersWithoutATieredTopic() { // O22
+        BackupWorld empty = withKey(new BackupWorld(3), KEY);
+        empty.enableBackup();
+        empty.pass(INTERVAL);
+        version = 2;
+        empty.pass(2 * INTERVAL);
+        assertThat(empty.await(empty.backups.assess()).getProblemsList()).isEmpty();
+
+        assertThat(restore(withKey(empty.successor(), KEY), "")).isEmpty();
+        assertThat(imported).contains("access2");
+    }
+
+    @Test
+    void shouldWarnInThePlanThatATargetWithoutAclsExposesAnotherClustersData() { // O27
+        BackupWorld next = old.successor();
+        for (var request :
+                List.of(cluster(""), RestoreTopicsRequest.newBuilder().setAll(true))) {
+            for (AccessMode mode : AccessMode.values()) {
+                next.image.plus(new MetadataRecord.AccessModeRecord(mode, SecretBytes.NONE));
+                assertThat(next.request(request).getNotesList())
+                        .filteredOn(note -> note.getMessage().contains("does not enforce ACLs"))
+                        .hasSize(mode == AccessMode.ENFORCE ? 0 : 1);
+            }
+        }
+        var own = RestoreTopicsRequest.newBuilder().addTopics("orders").setNewName("copy");
+        assertThat(old.request(own).getNotesList()).isEmpty();
+    }
+
+    @Test
     void shouldStayOnItsPointAfterAFailoverAlthoughTheSourceHasDeletedIt() {
         BackupWorld next = withKey(old.successor(), KEY);
         next.request(cluster("").setExecute(true));
@@ -274,6 +306,8 @@ class ClusterRestoreTest {
     @Test
     void shouldNameATopicThatWasDeletedAfterThePoint() {
         old.delete("orders");
+        old.create("late", 1);
+        old.ends.put("late:0", 10L); // Its uploads reach no later point.
         old.pass(1000);
 
         assertThat(withKey(old.successor(), KEY).request(cluster("")).getNotesList())
@@ -419,7 +453,7 @@ class ClusterRestoreTest {
         assertThat(SchemaFloor.floor(next.image())).isEqualTo(1 + SchemaFloor.MARGIN);
         assertThat(plan.getNotesList())
                 .extracting(RestoreNote::getMessage)
-                .containsExactly("topic scratch has no backup, because it was not tiered");
+                .containsExactly("topic scratch has no backup, because it was not tiered", RestorePlan.EXPOSED);
         old.restore(RestoreTopicsRequest.newBuilder().addTopics("orders").setNewName("copy"));
         assertThat(SchemaFloor.floor(old.image())).isZero();
         assertThat(imported).isEmpty();
