@@ -231,6 +231,18 @@ class CompactionTest extends LogFixture {
     }
 
     @Test
+    void shouldExpireATombstoneUnderFrequentPassesAfterTheClockWasSetBack() throws Exception {
+        append("b", "ahead");
+        compacted(1_000_000);
+        append("a", null);
+        for (long now = 5000; now < 6500; now += 100) {
+            append("b", "v" + now);
+            compacted(now);
+        }
+        assertThat(text()).noneMatch(record -> record.endsWith("a=null"));
+    }
+
+    @Test
     void shouldKeepTheLastBatchOfEachProducerAtLeastEmpty() throws Exception {
         Keyed.append(log, 1, BatchCodec.NONE, 7, 0, new Keyed(0, "a", "1", 100), new Keyed(1, "b", "1", 100));
         Keyed.append(log, 1, BatchCodec.NONE, 8, 0, new Keyed(2, "a", "2", 100));

@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.loop.Ages;
+import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
 import io.varve.record.TransactionMarker;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.function.LongFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -116,6 +118,28 @@ class TransactionCompactionTest {
         assertThat(replica.compact(99_000)).isEmpty();
         replica.reopen();
         assertThat(replica.log.tombstoneHorizon()).isEqualTo(2);
+    }
+
+    @Test
+    void shouldRemoveTombstonesAndMarkersByTheirAgeAfterAllClocksJump() throws Exception { // K7
+        replica.send(1, "a=1");
+        replica.end(1, COMMIT);
+        Keyed.append(replica.log, 1, BatchCodec.NONE, -1, -1, new Keyed(2, "a", null, 100));
+        replica.compact(5000);
+        replica.send(PLAIN, "b=1");
+        List<Ages.Gap> jump = List.of(new Ages.Gap(5500, 90_000));
+        long end = replica.log.writtenEndOffset();
+        LongFunction<CompactionRequest> at = now -> new CompactionRequest(
+                new Ages(now, jump), end, end, producer -> false, CompactionRequest.KEY_MAP_BYTES_MIN);
+
+        assertThat(replica.compact(at.apply(90_499))).isPresent();
+        assertThat(replica.records()).containsExactly("2 a=null", "3 b=1");
+        assertThat(replica.markerOffsets()).containsExactly(1L);
+        assertThat(replica.compact(at.apply(90_499))).isEmpty();
+
+        replica.compact(at.apply(90_500));
+        assertThat(replica.records()).containsExactly("3 b=1");
+        assertThat(replica.markerOffsets()).isEmpty();
     }
 
     @Test

@@ -11,6 +11,7 @@ import io.varve.mqttcoordinator.link.MqttObserver.Drop;
 import io.varve.mqttcoordinator.link.MqttStatus;
 import io.varve.proto.v1.MqttMessage;
 import io.varve.record.FaultyBatch;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -72,6 +73,16 @@ class DropsTest {
         cluster.runUntil(() -> cluster.sum(MqttStatus::retained) == 0);
 
         assertThat(publisher.received).isEmpty();
+    }
+
+    @Test
+    void shouldKeepARetainedMessageThatOnlyAJumpOfAllClocksHasExpired() { // K7
+        publish(expiring("long", 3600).setRetain(true));
+        cluster.runUntil(() -> cluster.sum(MqttStatus::retained) == 1);
+        cluster.jumpClocks(Duration.ofDays(365).toMillis());
+        cluster.run(130_000);
+
+        assertThat(cluster.sum(MqttStatus::retained)).isOne();
     }
 
     @Test

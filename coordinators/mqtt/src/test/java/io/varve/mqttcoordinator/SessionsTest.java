@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.varve.mqttcoordinator.device.ReasonCodes;
 import io.varve.mqttcoordinator.device.ToDevice;
 import io.varve.mqttcoordinator.link.MqttStatus;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -106,6 +107,25 @@ class SessionsTest {
         cluster.run(6000);
 
         assertThat(cluster.sum(MqttStatus::filters)).isZero();
+        assertThat(device.connectTo(1).sessionPresent).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldExpireASessionByItsAgeAfterAllClocksJump(boolean isCorrected) { // K7
+        TestDevice device = new TestDevice(cluster, "device");
+        device.connect.setExpirySeconds(60);
+        device.connectTo(1).subscribe("a", 1).close(true);
+        cluster.run(1000);
+        cluster.jumpClocks(Duration.ofDays(365).toMillis());
+        cluster.run(15_000);
+        if (isCorrected) {
+            cluster.jumpClocks(0);
+        }
+        cluster.run(40_000);
+        assertThat(cluster.sum(MqttStatus::sessions)).as("with the publisher's").isEqualTo(2);
+
+        cluster.run(6000);
         assertThat(device.connectTo(1).sessionPresent).isFalse();
     }
 

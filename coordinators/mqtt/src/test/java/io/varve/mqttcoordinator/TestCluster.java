@@ -170,6 +170,11 @@ final class TestCluster {
         loops[node].advance(millis);
     }
 
+    /** See {@link ManualLoop#jumpClock}. */
+    void jumpClocks(long millis) {
+        Arrays.stream(loops).forEach(loop -> loop.jumpClock(millis));
+    }
+
     long wallMillis() {
         return loops[0].nowMillis();
     }

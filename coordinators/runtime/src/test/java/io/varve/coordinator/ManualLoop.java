@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.coordinator;
 
+import io.varve.loop.Ages;
 import io.varve.loop.Loop;
+import io.varve.loop.LoopClock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -16,6 +18,7 @@ public final class ManualLoop implements Loop, Loop.Factory {
     private final Deque<Runnable> events = new ArrayDeque<>();
     private final TreeMap<Long, List<Runnable>> scheduled = new TreeMap<>();
     private long nowNanos;
+    private Ages.Gap jump = new Ages.Gap(0, 0);
     private Runnable endOfTurn = () -> {};
 
     @Override
@@ -64,7 +67,33 @@ public final class ManualLoop implements Loop, Loop.Factory {
 
     @Override
     public long nowMillis() {
-        return 1000 + TimeUnit.NANOSECONDS.toMillis(nowNanos);
+        return 1000 + TimeUnit.NANOSECONDS.toMillis(nowNanos) + jump.lengthMillis();
+    }
+
+    /** Lets the wall clock be this far ahead from now on, with a gap that does not close. 0 corrects it. */
+    public void jumpClock(long millis) {
+        long right = nowMillis() - jump.lengthMillis();
+        jump = new Ages.Gap(right, right + millis);
+    }
+
+    @Override
+    public LoopClock clock() {
+        return new LoopClock() {
+            @Override
+            public long nanoTime() {
+                return nowNanos;
+            }
+
+            @Override
+            public long currentTimeMillis() {
+                return nowMillis();
+            }
+
+            @Override
+            public Ages ages() {
+                return new Ages(nowMillis(), List.of(jump));
+            }
+        };
     }
 
     @Override

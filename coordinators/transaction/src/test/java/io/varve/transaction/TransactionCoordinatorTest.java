@@ -382,6 +382,15 @@ class TransactionCoordinatorTest {
     }
 
     @Test
+    void shouldKeepAnIdleIdWhenAllClocksJump() { // K7
+        node.init();
+        node.loop.jumpClock(Duration.ofDays(365).toMillis());
+        node.advance(Duration.ofDays(1).toMillis());
+
+        assertThat(node.describe().getState()).isEqualTo(TransactionState.TRANSACTION_STATE_EMPTY);
+    }
+
+    @Test
     void shouldReplaceTheLongestIdleIdOfAFullShardAndListTheRestInPages() {
         TransactionSettings usual = TransactionSettings.DEFAULT;
         TestCoordinator small = new TestCoordinator(

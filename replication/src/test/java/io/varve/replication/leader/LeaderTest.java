@@ -15,6 +15,7 @@ import io.varve.replication.MemoryLog;
 import io.varve.replication.RejectReason;
 import io.varve.replication.ReplicaSettings;
 import io.varve.replication.TestBatches;
+import io.varve.replication.TimestampBounds;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.storage.Chunk;
 import io.varve.storage.Durability;
@@ -215,6 +216,30 @@ class LeaderTest {
         leader.append(new Append(TestBatches.of(2), AckLevel.ALL, 0, LATE, answer::take), NOW, 123_456);
         leader.logProgressed(2, 2);
         assertThat(answer.result).isEqualTo(new Appended(0, 123_456, 0));
+    }
+
+    @Test
+    void shouldRefuseATimestampOnlyIfNoPossibleTimeAllowsIt() { // K8
+        long[] latestMillis = {0};
+        var settings = new ReplicaSettings(
+                1,
+                Durability.FLUSHED,
+                false,
+                new TimestampBounds(0, 0),
+                1 << 20,
+                ReplicaSettings.DEFAULT_STAGED_BYTES_MAX);
+        lead = new Lead(settings, 0, log, new SolePort() {
+            @Override
+            public long nearestMillis(long timestampMillis, long nowMillis) {
+                return Math.min(timestampMillis, latestMillis[0]);
+            }
+        });
+        lead(EPOCH, 1, List.of(1), 1);
+        assertRejected(append(TestBatches.of(1), AckLevel.ALL), RejectReason.INVALID_TIMESTAMP);
+
+        latestMillis[0] = Long.MAX_VALUE;
+        append(TestBatches.of(1), AckLevel.ALL);
+        assertThat(log.chunks).hasSize(1);
     }
 
     @Test

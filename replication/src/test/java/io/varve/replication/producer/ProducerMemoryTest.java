@@ -3,6 +3,7 @@ package io.varve.replication.producer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.loop.Ages;
 import io.varve.memory.StateMemory;
 import io.varve.memory.StateShare;
 import io.varve.record.BatchBuilder;
@@ -214,6 +215,16 @@ class ProducerMemoryTest {
         }
 
         assertThat(pool.freeBytes(StateShare.PARTITIONS)).isEqualTo(pool.guaranteedBytes());
+    }
+
+    @Test
+    void shouldEvictNoProducerAsIdleBecauseAllClocksJump() { // K7
+        fill(states, CHURN);
+        var gap = new Ages.Gap(now, now + 1_000 * MIN_IDLE);
+        memory.aged(new Ages(gap.endMillis(), List.of(gap)));
+        memory.tick(gap.endMillis());
+
+        assertThat(memory.evictedIdle()).isZero();
     }
 
     @Test
