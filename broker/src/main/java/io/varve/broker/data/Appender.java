@@ -27,6 +27,7 @@ import io.varve.storage.Chunk;
 import io.varve.storage.LogId;
 import io.varve.transport.ProduceBatch;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -153,6 +154,7 @@ public final class Appender implements AutoCloseable {
     /** Appends one batch. It takes over the batch's buffer in every case, and reports every failure through {@code pending}. */
     public void append(TopicAccess topic, ProduceBatch batch, AppendOptions options, PendingAppend pending) {
         pending.appender = this;
+        pending.topic = topic;
         if (pending.client == 0) {
             pending.client = topics.caller().applicationHash();
         }
@@ -346,6 +348,7 @@ public final class Appender implements AutoCloseable {
     void appended(PendingAppend pending, long nanos) {
         account.release(pending.sizeBytes);
         plane.times.appended(nanos);
+        plane.expiredArrivals().stored(Objects.requireNonNull(pending.topic), topics.caller(), pending.maxTimestamp);
         if (pending.expectedEndOffset != Append.ANY_OFFSET) {
             plane.times.conditionalAppend(null);
         }

@@ -33,6 +33,7 @@ public final class DataPlane {
     private final DataLimits limits;
     private final RackTraffic rackTraffic = new RackTraffic();
     private final FetchSessionMemory fetchSessions = new FetchSessionMemory();
+    private final ExpiredArrivals expiredArrivals;
     private final PartitionQueries queries;
     private final RecordAppends appends;
 
@@ -66,6 +67,7 @@ public final class DataPlane {
         this.produceBudget = new MemoryBudget(MemoryBudget.Kind.PRODUCE, limits.produceBudgetBytes(), resources);
         this.readBudget = new MemoryBudget(MemoryBudget.Kind.READ, limits.readBudgetBytes(), resources);
         this.queries = new PartitionQueries(lookup, router, writer.clock());
+        this.expiredArrivals = new ExpiredArrivals(writer.clock()::currentTimeMillis, writer.clock()::nanoTime);
         this.appends = new RecordAppends(this);
     }
 
@@ -105,6 +107,10 @@ public final class DataPlane {
 
     public PartitionLookup lookup() {
         return lookup;
+    }
+
+    public ExpiredArrivals expiredArrivals() {
+        return expiredArrivals;
     }
 
     public RackTraffic rackTraffic() {

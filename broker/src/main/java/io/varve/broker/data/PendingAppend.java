@@ -17,6 +17,9 @@ public abstract class PendingAppend extends PartitionWriter.Write {
     @Nullable
     Appender appender;
 
+    @Nullable
+    TopicAccess topic;
+
     long expectedEndOffset = Append.ANY_OFFSET;
 
     /** The application that sent the batch (P57); 0 until it is known. */

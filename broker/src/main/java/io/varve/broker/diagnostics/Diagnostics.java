@@ -123,7 +123,7 @@ public final class Diagnostics {
         return snapshot()
                 .thenCombine(
                         notices(caller),
-                        (cluster, notices) -> health(cluster, notices).toBuilder()
+                        (cluster, notices) -> health(cluster, notices, caller).toBuilder()
                                 .addAllAddresses(
                                         addresses(cluster, caller.origin().listener()))
                                 .build());
@@ -142,7 +142,7 @@ public final class Diagnostics {
                 .thenCompose(singleCopies -> snapshot.thenCombineAsync(
                         copies,
                         (cluster, found) -> ProtectionCheck.describe(
-                                caller, cluster.image(), health(cluster, List.of()), found, singleCopies),
+                                caller, cluster.image(), health(cluster, List.of(), caller), found, singleCopies),
                         context.calls()));
     }
 
@@ -186,10 +186,11 @@ public final class Diagnostics {
         return Stream.concat(first.stream(), second.stream()).toList();
     }
 
-    private DescribeClusterResponse health(ClusterSnapshot cluster, List<ClusterProblem> notices) {
+    private DescribeClusterResponse health(ClusterSnapshot cluster, List<ClusterProblem> notices, Caller caller) {
         return new HealthCheck(cluster, fenced)
                 .describe(Uuids.toText(context.node().clusterId())).toBuilder()
                         .addAllNotices(notices)
+                        .addAllNotices(ExpiryNotices.of(cluster, caller::seesTopic))
                         .build();
     }
 
@@ -221,8 +222,11 @@ public final class Diagnostics {
                     request.hasPartition() ? OptionalInt.of(request.getPartition()) : OptionalInt.empty();
             var descriptions = new PartitionDescriptions(context.nodes());
             return snapshot()
-                    .thenCompose(cluster ->
-                            new Explanations(cluster, fenced).ofTopic(request.getTopic(), partition, descriptions))
+                    .thenCompose(cluster -> new Explanations(cluster, fenced)
+                            .ofTopic(request.getTopic(), partition, descriptions)
+                            .thenApply(own -> own.toBuilder()
+                                    .addAllNotices(ExpiryNotices.of(cluster, request.getTopic()::equals))
+                                    .build()))
                     .thenCombine(
                             openTransactions.of(caller, context.image().get(), request.getTopic(), partition),
                             Diagnostics::withTransactions)
@@ -241,9 +245,9 @@ public final class Diagnostics {
                 .thenCombine(
                         notices(caller),
                         (cluster, notices) -> request.getNodeId() == 0
-                                ? new Explanations(cluster, fenced).ofCluster(health(cluster, notices))
+                                ? new Explanations(cluster, fenced).ofCluster(health(cluster, notices, caller))
                                 : new Explanations(cluster, fenced)
-                                        .ofNode(request.getNodeId(), health(cluster, notices)));
+                                        .ofNode(request.getNodeId(), health(cluster, notices, caller)));
     }
 
     private static ExplainResponse merged(ExplainResponse explained, ExplainResponse more) {

@@ -10,6 +10,7 @@ import io.varve.proto.v1.ClusterProblem;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Turns the warnings of a node that still serves into problems and notices of the cluster. */
 public final class NodeProblems {
@@ -114,10 +115,16 @@ public final class NodeProblems {
 
     /** Returns what the nodes have recently refused at their limits, and their {@link #NEWER_NOTICES}. All are notices. */
     static List<ClusterProblem> refusals(ClusterSnapshot cluster) {
+        return reported(cluster)
+                .filter(notice -> !notice.getReason().equals(ExpiryNotices.REASON))
+                .toList();
+    }
+
+    /** Also has the notices that name a topic, which not every caller may see. */
+    static Stream<ClusterProblem> reported(ClusterSnapshot cluster) {
         return cluster.survey().reports().keySet().stream()
                 .sorted()
-                .flatMap(node -> cluster.survey().report(node).getRefusalsList().stream())
-                .toList();
+                .flatMap(node -> cluster.survey().report(node).getRefusalsList().stream());
     }
 
     static boolean isLostDisk(ClusterProblem problem) {

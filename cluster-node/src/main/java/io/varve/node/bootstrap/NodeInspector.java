@@ -2,7 +2,9 @@
 package io.varve.node.bootstrap;
 
 import io.varve.broker.admin.StaleMetadata;
+import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.MemoryBudget;
+import io.varve.broker.diagnostics.ExpiryNotices;
 import io.varve.broker.diagnostics.NodeProblems;
 import io.varve.broker.diagnostics.StallProblems;
 import io.varve.broker.diagnostics.ThrottlingNotices;
@@ -62,7 +64,7 @@ final class NodeInspector implements LocalNodeState {
     private final NodeHealth health;
     private final NodeMetrics metrics;
     private final List<ConfigValue> settings;
-    private final List<MemoryBudget> budgets;
+    private final DataPlane data;
     private final MemoryWatch memory;
     private final BlockingRead<DescribeQuorumResponse> raftState;
 
@@ -71,10 +73,10 @@ final class NodeInspector implements LocalNodeState {
             NodePartitions partitions,
             DiskWatch disk,
             List<NodeSetting> settings,
-            List<MemoryBudget> budgets,
+            DataPlane data,
             MemoryWatch memory) {
         this.memory = memory;
-        this.budgets = budgets;
+        this.data = data;
         this.base = node.base;
         this.raftState = new BlockingRead<>(NodeInspector::runOnNewThread, RAFT_TIMEOUT);
         this.config = base.config();
@@ -224,6 +226,8 @@ final class NodeInspector implements LocalNodeState {
                 .addAllRefusals(metrics.refusals().notices())
                 .addAllRefusals(ThrottlingNotices.of(
                         nodeId, base.access().control().quotas().throttled()))
+                .addAllRefusals(
+                        ExpiryNotices.ofNode(nodeId, data.expiredArrivals().recent(base.image())))
                 .setMetadataAgeMs(metadataAge().orElse(Duration.ZERO).toMillis())
                 .setMetadataStale(metadataAge().isPresent())
                 .addAllStalls(StallProblems.report(nodeId, health.progress(), nowMillis()))
@@ -231,7 +235,7 @@ final class NodeInspector implements LocalNodeState {
         base.controller().own().ifPresent(own -> report.putAllMarkLeftMs(own.markLeftMillis()));
         health.warnings()
                 .forEach(warning -> NodeProblems.addWarning(report, nodeId, warning.reason(), warning.message()));
-        budgets.stream()
+        data.budgets().stream()
                 .map(MemoryBudget::usage)
                 .filter(MemoryBudget.Usage::isExhausted)
                 .forEach(budget -> report.addProblems(NodeProblems.exhausted(nodeId, budget)));

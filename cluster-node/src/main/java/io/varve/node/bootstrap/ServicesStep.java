@@ -88,7 +88,7 @@ final class ServicesStep implements NodeStep {
         DataPlane data = DataPlanes.create(node, lookup, admissions);
         stopMemoryReports = MemoryReports.start(memory, base, data.budgets(), node.metrics());
         node.metrics().collect(new QuotaMetrics(access.control().quotas().throttled()));
-        LocalNodeState local = new NodeInspector(node, partitions.partitions(), disk, settings, data.budgets(), memory);
+        LocalNodeState local = new NodeInspector(node, partitions.partitions(), disk, settings, data, memory);
         AdminContext context = new AdminContext(
                 profile(),
                 image,
