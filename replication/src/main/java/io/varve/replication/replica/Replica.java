@@ -273,10 +273,7 @@ public final class Replica {
         event(() -> roles.configure(changed));
     }
 
-    /**
-     * Expires the producers that have been idle for {@code idleMillis}, which is far longer than any delivery timeout (P41). A follower
-     * waits twice as long, so that it never knows less than the leader that it may replace.
-     */
+    /** Expires the producers that have been idle for {@code idleMillis}, which is far longer than any delivery timeout (P41). */
     public void expireProducers(Ages ages, long idleMillis) {
         event(() -> roles.expireProducers(ages, idleMillis));
     }

@@ -370,6 +370,7 @@ final class Roles {
                 || (current.leader != null && current.leader.isWaiting());
     }
 
+    /** A follower waits twice as long, so that it never knows less than the leader that it may replace (P41). */
     void expireProducers(Ages ages, long idleMillis) {
         if (producers.areValid() && (current.leader != null || current.role == Role.FOLLOWING)) {
             producers.states().expire(ages.cutoff(current.leader != null ? idleMillis : 2 * idleMillis));
