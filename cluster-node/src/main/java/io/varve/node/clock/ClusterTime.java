@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.clock;
 
+import io.varve.loop.Ages;
 import io.varve.loop.Ages.Gap;
 import io.varve.node.clock.ClockReading.Range;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -30,12 +32,17 @@ public final class ClusterTime {
     /** Cluster time may be this far outside the range, so that rounding does not add up to gaps. */
     private static final long TOLERANCE_MILLIS = 100;
 
+    /** Two nodes' records of one gap differ by up to this much, because their samples differ in age. */
+    private static final long MISSED_MILLIS = 1_500;
+
     private static final long NANOS_PER_MILLI = 1_000_000;
 
     private final int self;
     private final boolean copiesGaps;
     private final Map<Integer, Received> samples = new TreeMap<>();
+    private final Set<Copy> copies = new HashSet<>();
     private ClockReading reading;
+    private long clearedMillis; // The gaps that end before it are not copied.
 
     /**
      * What a node stores about the time (K6).
@@ -75,6 +82,9 @@ public final class ClusterTime {
         }
     }
 
+    /** A voter's gap that this node has copied. Copying it again would keep it from closing. */
+    private record Copy(int voter, long endMillis) {}
+
     public ClusterTime(int self, Stored stored, long nowNanos) {
         this.self = self;
         this.copiesGaps = !stored.isCleared();
@@ -103,6 +113,7 @@ public final class ClusterTime {
                 settle(range);
             }
             clamp(range);
+            follow(range, voters.size() / 2 + 1);
         }
         return reading;
     }
@@ -152,6 +163,7 @@ public final class ClusterTime {
             }
         }
         long millis = running != 0 ? running : stored != Long.MAX_VALUE ? stored : range.earliestMillis();
+        clearedMillis = copiesGaps ? 0 : millis;
         reading = new ClockReading(millis, nanos, Gaps.until(gaps, millis), true, range);
     }
 
@@ -164,6 +176,43 @@ public final class ClusterTime {
         } else if (millis > range.latestMillis() + TOLERANCE_MILLIS) {
             move(range.latestMillis(), Gaps.until(reading.gaps(), range.latestMillis()));
         }
+    }
+
+    /**
+     * K6: keeps the nodes together, because each judges the timestamps of the others. A wide range can hold several cluster times, of
+     * which the latest prevails. A node that was cut off copies the gaps that it has missed, but not those of one node's suspension.
+     */
+    private void follow(Range range, int majority) {
+        Set<Copy> current = new HashSet<>();
+        samples.forEach((voter, one) -> {
+            long theirs = one.earliest(one.sample.clusterMillis, reading.nanos());
+            if (voter == self || !one.sample.isSettled || theirs > range.latestMillis() + TOLERANCE_MILLIS) {
+                return;
+            }
+            clamp(new Range(theirs, Long.MAX_VALUE / 2));
+            for (Gap gap : one.sample.gaps) {
+                var copy = new Copy(voter, gap.endMillis());
+                current.add(copy);
+                boolean isReal = gap.endMillis() > clearedMillis && votersWithout(gap) < majority;
+                if (isReal && copies.add(copy) && outside(reading.gaps(), gap) > MISSED_MILLIS) {
+                    move(reading.millis(), Gaps.until(Gaps.union(reading.gaps(), List.of(gap)), reading.millis()));
+                }
+            }
+        });
+        copies.retainAll(current);
+    }
+
+    /** Counts the voters that have seen most of this period pass. */
+    private long votersWithout(Gap gap) {
+        return samples.values().stream()
+                .filter(one -> one.sample.isSettled)
+                .filter(one -> outside(one.sample.gaps, gap) > gap.lengthMillis() / 2)
+                .count();
+    }
+
+    /** Returns how much of a period lies outside these gaps. */
+    private static long outside(List<Gap> gaps, Gap period) {
+        return new Ages(period.endMillis(), gaps).of(period.startMillis());
     }
 
     private void move(long millis, List<Gap> gaps) {
