@@ -56,6 +56,16 @@ public record FaultPlan(long seed, Shape shape, List<Fault> faults) {
                 && !classes().contains(FaultClass.WALL_JUMP);
     }
 
+    /** Returns when the wall clocks of several nodes first jump together, or {@link Long#MAX_VALUE}. */
+    public long commonJumpNanos() {
+        return faults.stream()
+                .filter(fault ->
+                        fault.what() == FaultClass.WALL_JUMP && fault.nodes().size() > 1)
+                .mapToLong(Fault::atNanos)
+                .min()
+                .orElse(Long.MAX_VALUE);
+    }
+
     /** Whether the nodes are of the release before repairs, as in one in seven of the runs with damage. */
     public boolean precedesRepairs() {
         return shape.damage() && seed % 7 == 6;

@@ -17,6 +17,7 @@ import java.util.Set;
 public final class FaultPlanner {
     private static final long MILLI = 1_000_000;
     private static final long SECOND = 1000 * MILLI;
+    private static final long YEAR_MILLIS = 365 * 86_400_000L;
     private static final long BEGIN_NANOS = 3 * SECOND;
 
     /** By then the topics exist, and the nodes have had their time to connect (P65). */
@@ -82,10 +83,41 @@ public final class FaultPlanner {
     private static final Set<FaultClass> NOT_WITH_DAMAGE =
             EnumSet.of(FaultClass.DISK_SWAP, FaultClass.OLD_DISK, FaultClass.POWER_FLICKER, FaultClass.QUORUM_LOSS);
 
+    /** With fewer voters, a wrong one would not be a minority. */
+    private static final Set<FaultClass> NOT_WITH_CLOCKS =
+            EnumSet.of(FaultClass.WALL_JUMP, FaultClass.CLOCK_RATE, FaultClass.VOTERS, FaultClass.QUORUM_LOSS);
+
     /** The plan of a seed: the same for ever, as long as nobody changes this class. */
     public static FaultPlan plan(long seed, Shape shape) {
         FaultPlan plan = usualPlan(seed, shape);
-        return shape.damage() ? withDamage(plan) : plan;
+        return shape.damage() ? withDamage(plan) : shape.clocks() ? withYearJumps(plan) : plan;
+    }
+
+    /** Replaces the faults of clocks. Either all clocks jump together, or those of one voter and of the other nodes jump on their own. */
+    private static FaultPlan withYearJumps(FaultPlan plan) {
+        SimRandom random = new SimRandom(plan.seed()).stream("year jumps");
+        FaultPlanner planner = new FaultPlanner(random, plan.shape());
+        List<Fault> faults = new ArrayList<>(plan.faults());
+        faults.removeIf(fault -> NOT_WITH_CLOCKS.contains(fault.what()));
+        int voter = 1 + random.nextInt(plan.shape().voters());
+        List<List<Integer>> groups = random.nextInt(3) == 0
+                ? List.of(planner.nodes)
+                : planner.nodes.stream()
+                        .filter(node -> node == voter || node > plan.shape().voters())
+                        .map(List::of)
+                        .toList();
+        long end = plan.shape().faultsEndNanos();
+        for (List<Integer> group : groups) {
+            long at = random.between(BEGIN_NANOS, end / 2);
+            long millis = random.nextBoolean() ? YEAR_MILLIS : -YEAR_MILLIS;
+            faults.add(new Fault(at, FaultClass.WALL_JUMP, group, 0, millis));
+            if (group.size() > 1 || random.nextBoolean()) { // A minority may stay wrong until the end.
+                faults.add(
+                        new Fault(random.between(at + SECOND, end - MILLI), FaultClass.WALL_JUMP, group, 0, -millis));
+            }
+            faults.add(planner.fault(FaultClass.CRASH, random.between(at, end - MILLI)));
+        }
+        return plan.with(faults);
     }
 
     /** Adds bursts of damage, each of which aims at all replicas of one partition. Lost disks would take the copies that the damage spares. */

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.engine;
 
+import io.varve.loop.LoopClock;
+
 /**
  * The clocks of one machine: a monotonic one that runs a little too fast or too slow, and a wall clock that may jump. Both are functions of virtual time.
  */
-public final class NodeClock {
+public final class NodeClock implements LoopClock {
     /** A clock that runs as it should. */
     public static final int TRUE_RATE = 1000;
 
@@ -39,6 +41,16 @@ public final class NodeClock {
     /** The wall clock, milliseconds since 1970. */
     public long wallMillis() {
         return wallOffsetMillis + scheduler.now() / NANOS_PER_MILLI;
+    }
+
+    @Override
+    public long nanoTime() {
+        return nowNanos();
+    }
+
+    @Override
+    public long currentTimeMillis() {
+        return wallMillis();
     }
 
     /** From 800 (too slow by a fifth) to 1200. The monotonic clock goes on from where it is. */

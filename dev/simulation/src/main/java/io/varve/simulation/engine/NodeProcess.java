@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.engine;
 
+import io.varve.loop.LoopClock;
 import io.varve.simulation.engine.Scheduler.Timer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -19,6 +20,7 @@ public final class NodeProcess {
     private final Deque<Task> backlog = new ArrayDeque<>();
     private final List<Runnable> onResume = new ArrayList<>();
     private final List<EndListener> onEnd = new ArrayList<>();
+    private LoopClock time;
     private long incarnation;
     private boolean alive;
     private boolean powered = true;
@@ -30,6 +32,7 @@ public final class NodeProcess {
         this.node = node;
         this.scheduler = scheduler;
         this.clock = clock;
+        this.time = clock;
     }
 
     /** Hears that the process ended. */
@@ -82,6 +85,16 @@ public final class NodeProcess {
         return clock;
     }
 
+    /** Returns the time that the process uses, which is the machine's unless it runs a cluster clock. */
+    public LoopClock time() {
+        return time;
+    }
+
+    /** Applies until the process ends. */
+    public void useTime(LoopClock other) {
+        time = other;
+    }
+
     /** Counts the starts. */
     public long incarnation() {
         return incarnation;
@@ -123,6 +136,7 @@ public final class NodeProcess {
             return;
         }
         alive = false;
+        time = clock;
         draining = false;
         pausedUntil = 0;
         backlog.clear();

@@ -30,6 +30,7 @@ public record Shape(
     private static final String WITH_STALLS = " stalls";
     private static final String WITH_SMALL_DISKS = " small-disks";
     private static final String WITH_DAMAGE = " damage";
+    private static final String WITH_CLOCKS = " clocks";
 
     /**
      * Five nodes, three voters, eight partitions; faults for half a minute, then more than the 37 s that the slowest rules need together: a connection that
@@ -49,7 +50,7 @@ public record Shape(
             0,
             20 * SECOND,
             150 * SECOND,
-            new Extras(0, false, false, true, false, false, false, false, false, false));
+            new Extras(0, false, false, true, false, false, false, false, false, false, false));
 
     /**
      * Four nodes, of which one is lost for good, and a fifth that joins. The scenario has its own topics and clients, and a run ends as soon as the
@@ -63,7 +64,7 @@ public record Shape(
             0,
             16 * SECOND,
             150 * SECOND,
-            new Extras(0, false, false, false, true, false, false, false, false, false));
+            new Extras(0, false, false, false, true, false, false, false, false, false, false));
 
     /**
      * Three nodes that mirror a model source; the plans of some seeds add a fourth. The scenario has its own topics and clients, and a run ends as
@@ -77,7 +78,7 @@ public record Shape(
             0,
             16 * SECOND,
             150 * SECOND,
-            new Extras(0, false, false, false, false, true, false, false, false, false));
+            new Extras(0, false, false, false, false, true, false, false, false, false, false));
 
     /** Three nodes with an object store, or four in some seeds. As with {@link #MIRRORING}, the scenario has its own topics and clients. */
     public static final Shape TIERING = new Shape(
@@ -88,7 +89,7 @@ public record Shape(
             0,
             16 * SECOND,
             110 * SECOND,
-            new Extras(0, false, false, false, false, false, true, false, false, false));
+            new Extras(0, false, false, false, false, false, true, false, false, false, false));
 
     /** Tiering, mirroring, queues and healing on the same topics. */
     public static final Shape COMBINED = ofScenarios(true, true, true).withQueues(true);
@@ -104,6 +105,7 @@ public record Shape(
      * @param mirroring whether the scenario of mirroring does
      * @param tiering whether the scenario of tiered storage does
      * @param stalls whether the run has one lasting fault, during which liveness is checked
+     * @param clocks whether the nodes run the cluster clock, and wall clocks jump by a year
      */
     public record Extras(
             int members,
@@ -115,7 +117,8 @@ public record Shape(
             boolean tiering,
             boolean stalls,
             boolean smallDisks,
-            boolean damage) {}
+            boolean damage,
+            boolean clocks) {}
 
     /** Without groups, transactions and queues. */
     public Shape(
@@ -128,7 +131,7 @@ public record Shape(
                 consumers,
                 faultsEndNanos,
                 endNanos,
-                new Extras(0, false, false, false, false, false, false, false, false, false));
+                new Extras(0, false, false, false, false, false, false, false, false, false, false));
     }
 
     /**
@@ -168,13 +171,15 @@ public record Shape(
                         false,
                         true,
                         false,
+                        false,
                         false));
     }
 
     /** Returns the cluster for these scenarios, of which there must be at least one. */
     public static Shape ofScenarios(boolean healing, boolean mirroring, boolean tiering) {
         Shape largest = healing ? HEALING : mirroring ? MIRRORING : TIERING;
-        return largest.with(new Extras(0, false, false, false, healing, mirroring, tiering, false, false, false));
+        return largest.with(
+                new Extras(0, false, false, false, healing, mirroring, tiering, false, false, false, false));
     }
 
     /** Whether healing, mirroring or tiering replaces the usual topics and clients. */
@@ -197,6 +202,10 @@ public record Shape(
 
     public boolean damage() {
         return extras.damage();
+    }
+
+    public boolean clocks() {
+        return extras.clocks();
     }
 
     public int members() {
@@ -238,7 +247,8 @@ public record Shape(
                 tiering(),
                 stalls(),
                 smallDisks(),
-                damage()));
+                damage(),
+                clocks()));
     }
 
     public Shape withTransactions(boolean enabled) {
@@ -252,7 +262,8 @@ public record Shape(
                 tiering(),
                 stalls(),
                 smallDisks(),
-                damage()));
+                damage(),
+                clocks()));
     }
 
     public Shape withQueues(boolean enabled) {
@@ -266,7 +277,8 @@ public record Shape(
                 tiering(),
                 stalls(),
                 smallDisks(),
-                damage()));
+                damage(),
+                clocks()));
     }
 
     /** Returns a run whose disks fill up. One seed in five has tiered and compacted topics, and one in five consumer groups. */
@@ -282,6 +294,7 @@ public record Shape(
                 base.tiering(),
                 false,
                 true,
+                false,
                 false));
     }
 
@@ -289,7 +302,25 @@ public record Shape(
     public static Shape withDamage(long seed) {
         Shape base = seed % 3 == 1 ? TIERING : usual(seed).withTransactions(seed % 2 == 0);
         return base.with(new Extras(
-                0, base.transactions(), base.queues(), false, false, false, base.tiering(), false, false, true));
+                0, base.transactions(), base.queues(), false, false, false, base.tiering(), false, false, true, false));
+    }
+
+    /** Returns a run with jumps of a year. Two seeds in five have tiering, two MQTT, and the others groups with transactions or queues. */
+    public static Shape withClocks(long seed) {
+        Shape usual = USUAL.withMembers(4).withTransactions(seed % 2 == 0).withQueues(seed % 2 == 1);
+        Shape base = seed % 5 == 0 ? usual : seed % 5 <= 2 ? TIERING : MQTT;
+        return base.with(new Extras(
+                base.members(),
+                base.transactions(),
+                base.queues(),
+                base.mqtt(),
+                false,
+                false,
+                base.tiering(),
+                false,
+                false,
+                false,
+                true));
     }
 
     private Shape with(Extras changed) {
@@ -326,7 +357,8 @@ public record Shape(
                 + (tiering() ? WITH_TIERING : "")
                 + (stalls() ? WITH_STALLS : "")
                 + (smallDisks() ? WITH_SMALL_DISKS : "")
-                + (damage() ? WITH_DAMAGE : "");
+                + (damage() ? WITH_DAMAGE : "")
+                + (clocks() ? WITH_CLOCKS : "");
     }
 
     static Shape parse(String text) {
@@ -340,6 +372,7 @@ public record Shape(
                 .replace(WITH_STALLS, "")
                 .replace(WITH_SMALL_DISKS, "")
                 .replace(WITH_DAMAGE, "")
+                .replace(WITH_CLOCKS, "")
                 .trim()
                 .split(" +", -1);
         String[] names = {"nodes", "voters", "partitions", "producers", "consumers", "faultsEnd", "end", "members"};
@@ -369,6 +402,7 @@ public record Shape(
                         text.contains(WITH_TIERING),
                         text.contains(WITH_STALLS),
                         text.contains(WITH_SMALL_DISKS),
-                        text.contains(WITH_DAMAGE)));
+                        text.contains(WITH_DAMAGE),
+                        text.contains(WITH_CLOCKS)));
     }
 }

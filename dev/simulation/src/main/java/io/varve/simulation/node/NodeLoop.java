@@ -34,17 +34,7 @@ final class NodeLoop {
     }
 
     LoopClock clock() {
-        return new LoopClock() {
-            @Override
-            public long nanoTime() {
-                return nowNanos();
-            }
-
-            @Override
-            public long currentTimeMillis() {
-                return process.clock().wallMillis();
-            }
-        };
+        return process.time();
     }
 
     /** Nothing of it runs any more. */

@@ -2,6 +2,7 @@
 package io.varve.simulation.node;
 
 import io.varve.loop.Loop;
+import io.varve.metadata.MetadataListener;
 import io.varve.metadata.MetadataQuorum;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.Slowness.Cause;
@@ -21,6 +22,7 @@ import io.varve.simulation.engine.NodeProcess;
 import io.varve.simulation.engine.StreamHandler;
 import io.varve.simulation.engine.StreamKind;
 import io.varve.simulation.engine.Voter;
+import io.varve.storage.file.FileStore;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -41,6 +43,7 @@ final class NodeProgress implements ProgressLoop.Host {
     private static final Set<String> UNWATCHED =
             Set.of("progress", "broker-session", "metadata-feed", "metadata-stream");
 
+    final NodeTime time;
     private final NodeProcess process;
     private final Network network;
     private final ControlPlane control;
@@ -61,7 +64,9 @@ final class NodeProgress implements ProgressLoop.Host {
             ControlPlane control,
             TimedPeers links,
             SimIo io,
-            List<VirtualLoop> loops) {
+            List<VirtualLoop> loops,
+            FileStore disk) {
+        this.time = new NodeTime(process, network, disk, control::voterIds);
         this.process = process;
         this.network = network;
         this.control = control;
@@ -76,6 +81,16 @@ final class NodeProgress implements ProgressLoop.Host {
         session.reportLatencies(latencies::report);
         monitor = ProgressLoop.start(
                 factory, ProgressSettings.DEFAULT, control.source(), session, links, this, RunningNode.TASKS);
+    }
+
+    /** Passes the metadata to the replicas. With the cluster clock, which starts after the registration, they wait for it (K4). */
+    void whenTimeIsKnown(NodeWorld world, Loop.Factory factory, BrokerSession session, MetadataListener replicas) {
+        if (world.plan().shape().clocks()) {
+            var unused = session.registered()
+                    .thenRun(() -> time.start(factory, () -> control.source().listen(replicas)));
+        } else {
+            control.source().listen(replicas);
+        }
     }
 
     void sampleLatencies(MetadataImage image) {
@@ -173,7 +188,11 @@ final class NodeProgress implements ProgressLoop.Host {
         }
     }
 
-    StreamHandler accept(NetStream stream) {
+    @Nullable
+    StreamHandler accept(NetStream stream, Object hello) {
+        if (hello.equals(NodeTime.HELLO)) {
+            return time.accept(stream);
+        }
         return new StreamHandler() {
             @Override
             public void onMessage(Object payload) {

@@ -109,7 +109,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
                 disk, SimHost.DATA, DataDirectory.identify(disk, SimHost.DATA).directoryId());
         boolean stoppedCleanly = epochs.takeCleanStop(); // before any log is opened (P29)
         this.io = new SimIo(process, host.pace(), host.random(), this::turnEnded);
-        InstantSource clock = () -> Instant.ofEpochMilli(process.clock().wallMillis());
+        InstantSource clock = () -> Instant.ofEpochMilli(process.time().currentTimeMillis());
         this.directory = DataDirectory.open(
                 disk,
                 SimHost.DATA,
@@ -119,7 +119,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
         this.control = new ControlPlane(world, process, this::openLoop, incarnation);
         this.peers = new SimPeers(host.nodeId(), world.network(), this::openLoop);
         TimedPeers timedPeers = new TimedPeers(peers);
-        this.progress = new NodeProgress(process, world.network(), control, timedPeers, io, loops);
+        this.progress = new NodeProgress(process, world.network(), control, timedPeers, io, loops, disk);
         LoopGroup partitionLoops =
                 new LoopGroup(PARTITION_LOOPS, TAIL_CACHE_BYTES, this::openLoop, TightLimits.push(host.nodeId()));
         this.push = new ReplicaPush(
@@ -180,7 +180,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
         directory.onOffline(cause -> loop.post("directory offline", this::directoryFailed));
         replicas.watch().tellAllRecovered();
         world.network().listen(host.nodeId(), this::accept);
-        control.source().listen(new LateMetadata(host, loop, this::apply));
+        progress.whenTimeIsKnown(world, this::openLoop, broker, new LateMetadata(host, loop, this::apply));
         var unused = broker.registered().thenAccept(self -> {
             replicas.registered();
             push.registered(self.brokerEpoch());
@@ -263,7 +263,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
                 hello.equals(SimReach.HELLO)
                         ? SimReach.accept(stream, this::report)
                         : control.voters().accept(stream);
-            case PROGRESS -> progress.accept(stream);
+            case PROGRESS -> progress.accept(stream, hello);
             case MQTT -> groups.mqtt().accept(stream, hello);
             case PRODUCE, CLIENT -> host.clientDoor().accept(stream, loop, front, groups, repair);
         };
@@ -321,6 +321,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
     private boolean flush() {
         try {
             boolean healthy = directory.failure().isEmpty();
+            progress.time.store();
             directory.close();
             if (healthy) {
                 marked = true; // from here on everything is on the disk, and the proof may be, too

@@ -60,7 +60,7 @@ final class Views implements ClusterView {
 
     @Override
     public long wallMillis(int node) {
-        return Objects.requireNonNull(hosts.get(node)).process().clock().wallMillis();
+        return Objects.requireNonNull(hosts.get(node)).process().time().currentTimeMillis();
     }
 
     @Override

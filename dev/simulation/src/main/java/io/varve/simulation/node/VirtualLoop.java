@@ -2,6 +2,7 @@
 package io.varve.simulation.node;
 
 import io.varve.loop.Loop;
+import io.varve.loop.LoopClock;
 import io.varve.simulation.engine.NodeProcess;
 import io.varve.simulation.engine.SimRandom;
 import java.util.ArrayDeque;
@@ -114,7 +115,12 @@ final class VirtualLoop implements Loop {
 
     @Override
     public long nowMillis() {
-        return process.clock().wallMillis();
+        return process.time().currentTimeMillis();
+    }
+
+    @Override
+    public LoopClock clock() {
+        return process.time();
     }
 
     @Override

@@ -220,7 +220,7 @@ public final class World implements FaultTarget {
     }
 
     long wallMillis(int node) {
-        return host(node).process().clock().wallMillis();
+        return host(node).process().time().currentTimeMillis();
     }
 
     /** Its process, or none. */

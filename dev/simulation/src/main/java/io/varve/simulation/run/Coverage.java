@@ -111,6 +111,8 @@ final class Coverage {
                         "mirroring: batches copied after an adoption");
             case SMALL_DISKS -> rareDiskEvents();
             case DAMAGE -> rareDamageEvents();
+            case CLOCKS ->
+                List.of("MQTT: sessions expired", "tiering: purges checked", "logs: group assignments checked");
             case STALLS -> rareStallEvents();
         };
     }

@@ -15,7 +15,8 @@ enum Mode {
     STALLS,
     COMBINED,
     SMALL_DISKS,
-    DAMAGE;
+    DAMAGE,
+    CLOCKS;
 
     Shape shape(long seed) {
         return switch (this) {
@@ -25,6 +26,7 @@ enum Mode {
             case STALLS -> Shape.forStall(seed);
             case SMALL_DISKS -> Shape.withSmallDisks(seed);
             case DAMAGE -> Shape.withDamage(seed);
+            case CLOCKS -> Shape.withClocks(seed);
             case MQTT -> Shape.MQTT;
             case HEALING -> Shape.HEALING;
             case MIRRORING -> Shape.MIRRORING;

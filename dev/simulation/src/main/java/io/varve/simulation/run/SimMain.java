@@ -95,6 +95,9 @@ public final class SimMain implements Callable<Integer> {
     @Option(names = "--damage", description = "damage the files of several replicas, and check that they are repaired")
     private boolean damage;
 
+    @Option(names = "--clocks", description = "run the cluster clock, and let wall clocks jump by a year")
+    private boolean clocks;
+
     @Option(names = "--keep-going", description = "continue after a seed fails, and list all failed seeds")
     private boolean keepGoing;
 
@@ -121,12 +124,12 @@ public final class SimMain implements Callable<Integer> {
         boolean hasScenario = combined || tiering || mirroring || healing;
         boolean hasMoreClients =
                 members > 0 || Boolean.TRUE.equals(transactions) || (Boolean.TRUE.equals(queues) && !hasScenario);
-        if (Stream.of(stalls, smallDisks, damage, mqtt, hasScenario, hasMoreClients)
+        if (Stream.of(stalls, smallDisks, damage, clocks, mqtt, hasScenario, hasMoreClients)
                         .filter(chosen -> chosen)
                         .count()
                 > 1) {
             out.println(
-                    "error: --stalls, --small-disks, --damage and --mqtt run alone, and --combined, --tiering, --mirroring and --healing"
+                    "error: --stalls, --small-disks, --damage, --clocks and --mqtt run alone, and --combined, --tiering, --mirroring and --healing"
                             + " can be combined only with each other and with --queues");
             return 2;
         }
@@ -154,6 +157,9 @@ public final class SimMain implements Callable<Integer> {
         }
         if (damage) {
             return Shape.withDamage(ofSeed);
+        }
+        if (clocks) {
+            return Shape.withClocks(ofSeed);
         }
         if (combined) {
             return Shape.COMBINED.withQueues(!Boolean.FALSE.equals(queues));
@@ -243,7 +249,7 @@ public final class SimMain implements Callable<Integer> {
                 + (queues == null ? "" : queues ? " --queues" : " --no-queues") + (mqtt ? " --mqtt" : "")
                 + (healing ? " --healing" : "") + (mirroring ? " --mirroring" : "") + (tiering ? " --tiering" : "")
                 + (combined ? " --combined" : "") + (stalls ? " --stalls" : "") + (smallDisks ? " --small-disks" : "")
-                + (damage ? " --damage" : ""));
+                + (damage ? " --damage" : "") + (clocks ? " --clocks" : ""));
     }
 
     private static String text(Campaign.Failed failed) {

@@ -62,7 +62,7 @@ final class BucketChecks implements Bucket.Watcher {
                 .forEach(topic -> owned.add(topic.remotePrefix()));
         image.removedPrefixes()
                 .forEach((prefix, removed) ->
-                        removals.putIfAbsent(prefix, new Removal(checks.earliestMillis(), checks.trueMillis())));
+                        removals.putIfAbsent(prefix, new Removal(checks.bounds.earliestMillis(), checks.trueMillis())));
     }
 
     boolean isPurging(RemotePrefix prefix) {
@@ -107,7 +107,8 @@ final class BucketChecks implements Bucket.Watcher {
                 removals.computeIfPresent(
                         prefix,
                         (same, removal) -> new Removal(
-                                Math.min(removal.earliestMillis(), checks.earliestMillis()), removal.trueMillis()));
+                                Math.min(removal.earliestMillis(), checks.bounds.earliestMillis()),
+                                removal.trueMillis()));
             } else if (before != null && Keys.parseObject(key) != null && !Arrays.equals(before.bytes(), bytes)) {
                 checks.fail("I53", "the object " + key + " is replaced by other bytes");
             }

@@ -94,7 +94,7 @@ public final class Conflicts {
         if (localStart <= backup.endOffset() || localStart > log.startOffset) {
             return false;
         }
-        long leaderMillis = checks.earliestMillis(log.partition().leader());
+        long leaderMillis = checks.bounds.earliestMillis(log.partition().leader());
         return log.expiredBeforeHold >= 0
                 || hasShrunkBelowRetention(log, localStart)
                 || localStart <= log.sourceStart.getAsLong() // O20

@@ -59,6 +59,7 @@ public final class TierChecks implements UserLogs.Observer, UserLogs.Tiers {
     final BucketChecks bucketChecks = new BucketChecks(this);
     final Bucket bucket;
     final Bucket wrongBucket;
+    final ClockBounds bounds;
     private final Checker checker;
     private final Clocks clocks;
     private final StoreFaults faults;
@@ -73,6 +74,7 @@ public final class TierChecks implements UserLogs.Observer, UserLogs.Tiers {
     public TierChecks(Checker checker, Clocks clocks, SimRandom random, FaultPlan plan) {
         this.checker = checker;
         this.clocks = clocks;
+        this.bounds = new ClockBounds(clocks, plan);
         this.bucket = new Bucket(clocks.trueMillis(), bucketChecks);
         this.wrongBucket = new Bucket(clocks.trueMillis(), new Bucket.Watcher() {
             @Override
@@ -120,7 +122,7 @@ public final class TierChecks implements UserLogs.Observer, UserLogs.Tiers {
     public Map<String, Long> counts() {
         Map<String, Long> all = new TreeMap<>(counts);
         if (bucketChecks.removedPrefixCount() > 0) {
-            all.put("purges " + (hasClockJumped() ? "exempted" : "checked"), bucketChecks.removedPrefixCount());
+            all.put("purges " + (bounds.haveJumped() ? "exempted" : "checked"), bucketChecks.removedPrefixCount());
         }
         return all;
     }
@@ -147,10 +149,6 @@ public final class TierChecks implements UserLogs.Observer, UserLogs.Tiers {
         return certain.stream().allMatch(key -> Objects.equals(actual.get(key), expected.get(key)));
     }
 
-    private boolean hasClockJumped() {
-        return earliestMillis() < latestMillis();
-    }
-
     public void fail(String invariant, String text) {
         checker.broken(invariant, new LogId(STORE_ID, 0), text);
     }
@@ -174,19 +172,8 @@ public final class TierChecks implements UserLogs.Observer, UserLogs.Tiers {
         return clocks.trueMillis().getAsLong();
     }
 
-    /** Returns an upper bound of every node's retention clock. */
     long latestMillis() {
-        return clocks.nodes().values().stream()
-                .mapToLong(NodeClock::latestWallMillis)
-                .reduce(0, Math::max);
-    }
-
-    long earliestMillis() {
-        return clocks.nodes().keySet().stream().mapToLong(this::earliestMillis).reduce(Long.MAX_VALUE, Math::min);
-    }
-
-    long earliestMillis(int node) {
-        return Objects.requireNonNull(clocks.nodes().get(node)).earliestWallMillis();
+        return bounds.latestMillis();
     }
 
     boolean isTransactionLost(int transaction) {
@@ -449,7 +436,7 @@ public final class TierChecks implements UserLogs.Observer, UserLogs.Tiers {
                 return new Violation("L14", log.id, log + " " + lack + "; its leader reports " + status);
             }
         }
-        if (hasClockJumped()) {
+        if (bounds.haveJumped()) {
             return null; // A wall clock that has jumped can delay a purge beyond the end of the run.
         }
         String left = image.removedPrefixes().isEmpty()

@@ -36,7 +36,7 @@ class StallTest {
     }
 
     private static Set<String> run(StallKind kind) {
-        var extras = new Shape.Extras(0, false, false, false, false, false, false, true, false, false);
+        var extras = new Shape.Extras(0, false, false, false, false, false, false, true, false, false, false);
         var shape = new Shape(3, 3, 2, 1, 0, 13 * SECOND, 70 * SECOND, extras);
         var fault = new Fault(5 * SECOND, FaultClass.STALL, List.of(1, 2), 8 * SECOND, kind.ordinal());
         FaultPlan saved = FaultPlan.parse(new FaultPlan(1, shape, List.of(fault)).toText());

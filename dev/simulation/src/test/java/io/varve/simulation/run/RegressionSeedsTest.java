@@ -28,6 +28,7 @@ class RegressionSeedsTest {
             case "stalls" -> Shape.forStall(seed);
             case "small-disks" -> Shape.withSmallDisks(seed);
             case "damage" -> Shape.withDamage(seed);
+            case "clocks" -> Shape.withClocks(seed);
             case "mqtt" -> Shape.MQTT;
             default ->
                 Shape.USUAL.withTransactions(line.contains(" transactions")).withQueues(line.endsWith(" queues"));
