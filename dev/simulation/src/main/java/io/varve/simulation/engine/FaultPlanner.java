@@ -17,7 +17,7 @@ import java.util.Set;
 public final class FaultPlanner {
     private static final long MILLI = 1_000_000;
     private static final long SECOND = 1000 * MILLI;
-    private static final long YEAR_MILLIS = 365 * 86_400_000L;
+    public static final long YEAR_MILLIS = 365 * 86_400_000L;
     private static final long BEGIN_NANOS = 3 * SECOND;
 
     /** By then the topics exist, and the nodes have had their time to connect (P65). */

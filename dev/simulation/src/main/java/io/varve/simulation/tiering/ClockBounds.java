@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.tiering;
 
+import io.varve.simulation.engine.FaultClass;
 import io.varve.simulation.engine.FaultPlan;
+import io.varve.simulation.engine.FaultPlanner;
 import io.varve.simulation.engine.NodeClock;
 import java.util.Objects;
 
@@ -13,11 +15,16 @@ final class ClockBounds {
     private final TierChecks.Clocks clocks;
     private final boolean hasClusterTime;
     private final long commonJumpNanos;
+    private final boolean isCommonJumpForward;
 
     ClockBounds(TierChecks.Clocks clocks, FaultPlan plan) {
         this.clocks = clocks;
         this.hasClusterTime = plan.shape().clocks();
         this.commonJumpNanos = plan.commonJumpNanos();
+        this.isCommonJumpForward = plan.faults().stream()
+                .anyMatch(fault -> fault.what() == FaultClass.WALL_JUMP
+                        && fault.atNanos() == commonJumpNanos
+                        && fault.amount() > 0);
     }
 
     /** With the cluster time, a wrong minority changes nothing, and a jump of all clocks at most doubles the speed of aging (K3, K5). */
@@ -31,6 +38,13 @@ final class ClockBounds {
                 .reduce(0, Math::max);
     }
 
+    /** Returns the true time of a timestamp. Markers carry the cluster time, and age normally while all clocks are a year ahead (K5). */
+    static long withoutJump(long timestampMillis, long nowMillis) {
+        return timestampMillis > nowMillis + FaultPlanner.YEAR_MILLIS / 2
+                ? timestampMillis - FaultPlanner.YEAR_MILLIS
+                : timestampMillis;
+    }
+
     long earliestMillis() {
         return clocks.nodes().keySet().stream().mapToLong(this::earliestMillis).reduce(Long.MAX_VALUE, Math::min);
     }
@@ -41,8 +55,8 @@ final class ClockBounds {
                 : Objects.requireNonNull(clocks.nodes().get(node)).earliestWallMillis();
     }
 
-    /** Whether a node may have stamped something with a wrong time. */
+    /** Whether a node may have marked a removal with a time that now lies in the future. */
     boolean haveJumped() {
-        return hasClusterTime ? clocks.scheduler().now() >= commonJumpNanos : earliestMillis() < latestMillis();
+        return hasClusterTime ? isCommonJumpForward : earliestMillis() < latestMillis();
     }
 }

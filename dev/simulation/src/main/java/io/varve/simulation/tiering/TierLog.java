@@ -171,7 +171,8 @@ final class TierLog {
         long leftBytes = uncommittedBytes
                 + left.stream().mapToLong(batch -> batch.bytes().remaining()).sum();
         for (Batch batch : left) {
-            boolean isOld = millis >= 0 && BatchHeader.maxTimestamp(batch.bytes(), 0) <= nowMillis - millis;
+            long timestamp = ClockBounds.withoutJump(BatchHeader.maxTimestamp(batch.bytes(), 0), nowMillis);
+            boolean isOld = millis >= 0 && timestamp <= nowMillis - millis;
             if (!isOld && (bytes < 0 || leftBytes <= bytes)) {
                 break;
             }
