@@ -325,7 +325,9 @@ final class HealthCheck {
                 alone == 0
                         ? "the node's log names the files; `varve why TOPIC` shows whether the replicas are being"
                                 + " rebuilt from their leaders"
-                        : "start a node that has another replica, or restore the files that the node's log names");
+                        : "start a node that has another replica; or stop node " + broker.id()
+                                + ", restore the directories"
+                                + " under logs/ that its log calls damaged, and start it again");
     }
 
     private void partitionProblems() {

@@ -67,7 +67,17 @@ public final class NodeProblems {
     public static Optional<ClusterProblem> ofWarning(int nodeId, String reason, String message) {
         String nextStep = switch (reason) {
             case NodeSurvey.DISK_LOST -> "`varve quorum replace " + nodeId + "`";
-            case "CERTIFICATE_PROBLEM", EXPIRING -> "`varve cert status`";
+            case "CERTIFICATE_PROBLEM", EXPIRING ->
+                "copy a new tls.crt and tls.key into the node's tls.directory, from your issuer or from `varve cert node "
+                        + nodeId + " --names HOSTS`; if the CA expires, replace it (docs/security.md#replace-the-ca)";
+            case "OIDC_PROVIDER_UNAVAILABLE" ->
+                "make the provider reachable from node " + nodeId + ", which retries by itself; restart it only to"
+                        + " correct its oidc settings, because it then loses the keys that it has";
+            case "UNSUPPORTED_COMPRESSION_TYPE" ->
+                "restart node " + nodeId + " with VARVE_JAVA_OPTS_NODE=-Djava.io.tmpdir=DIRECTORY, using a writable"
+                        + " directory that is mounted without noexec";
+            case "TASK_FAILED" ->
+                "remove the cause that the message names; the log of node " + nodeId + " has the details";
             case HANGING_TRANSACTION ->
                 "`varve why TOPIC:PARTITION` finds the cause, and prints the command that ends it";
             case BATCH_LIMIT_LOW -> "until then, `varve broker drain " + nodeId + "` lets other nodes lead";

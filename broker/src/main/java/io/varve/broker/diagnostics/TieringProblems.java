@@ -66,8 +66,7 @@ public final class TieringProblems {
                             + conflicts.get(0).tiers().getConflict(),
                     UNKNOWN,
                     conflicts.size(),
-                    "check that no other cluster writes to these prefixes; then repair the store, trim the partition past the"
-                            + " conflict, or disable tiering and enable it again"));
+                    conflictStep(conflicts.get(0))));
         }
         if (!errors.isEmpty()) {
             problems.add(HealthCheck.problem(
@@ -93,6 +92,15 @@ public final class TieringProblems {
                             + "` names it; without one, check the" + " throughput of the store"));
         }
         return problems;
+    }
+
+    /** A trim that deletes nothing resolves nothing, and none repairs a corrupt manifest, whose message names no offset. */
+    private static String conflictStep(Led led) {
+        return ("stop any other cluster that writes to this prefix; then put the newest manifest and its objects back;"
+                        + " or, if the message names an offset above the log start, run `varve topic trim %s --before OFFSET`;"
+                        + " or give up the records that only the store has, by disabling tiering with `varve topic alter %s"
+                        + " --set remote.storage.enable=false --set remote.log.delete.on.disable=true`, and enable it again")
+                .formatted(label(led), led.topic());
     }
 
     /** The partition with the longest lag comes first. */
