@@ -9,6 +9,7 @@ import io.varve.client.ClusterHealth;
 import io.varve.client.NewTopic;
 import io.varve.client.QuorumDescription;
 import io.varve.client.VarveClient;
+import io.varve.it.advice.FollowsAdvice;
 import io.varve.it.process.ClusterProcesses;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,6 +29,7 @@ class ReplacedVoterIT {
     Path directory;
 
     @Test
+    @FollowsAdvice("DISK_LOST")
     void shouldHaveThreeVotersAgainAfterOneCommand() throws IOException {
         try (ClusterProcesses nodes = ClusterProcesses.format(directory, 3)) {
             nodes.startAll();

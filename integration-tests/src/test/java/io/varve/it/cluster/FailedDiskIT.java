@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.varve.client.ClusterHealth;
 import io.varve.client.NodeDescription;
 import io.varve.client.TopicPartition;
+import io.varve.it.advice.FollowsAdvice;
 import io.varve.it.load.SteadyLoad;
 import io.varve.it.process.LoopDisk;
 import io.varve.it.process.NodeFiles;
@@ -37,6 +38,7 @@ class FailedDiskIT {
     }
 
     @Test
+    @FollowsAdvice("KAFKA_STORAGE_ERROR")
     void shouldTakeTheDirectoryOfflineAndMoveItsLeaders() throws IOException {
         try (ClusterOnDisks home = start(ClusterOnDisks::withRaftElsewhere)) {
             LoadedCluster cluster = home.cluster();
@@ -54,7 +56,7 @@ class FailedDiskIT {
                             home.disks().of(victim).directory().toString());
             // A flush that was on its way when the disk failed says the latter.
             assertThat(problem.message()).containsAnyOf("Read-only file system", "Input/output error");
-            assertThat(problem.nextStep()).contains("start it again");
+            assertThat(problem.nextStep()).contains("repair or replace its disk", "start it again");
             NodeDescription listed = cluster.view().node(victim);
             assertThat(listed.status()).isEqualTo(NodeDescription.Status.DIRECTORY_OFFLINE);
             assertThat(listed.disk().map(NodeDescription.Disk::status)).contains(NodeDescription.DiskStatus.OFFLINE);

@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
@@ -73,7 +72,7 @@ public final class FaultTableRun {
         try (LoopDisk disk = LoopDisk.create(directory, 768);
                 ClusterProcesses nodes =
                         ClusterProcesses.format(directory, 3, (id, files) -> adjust(id, files, disk, kafkaPort));
-                LoopbackNetwork network = useNames(nodes)) {
+                LoopbackNetwork network = LoopbackNetwork.between(nodes)) {
             well = new FaultTableRun(nodes, network, disk, kafkaPort).run(List.of(faults));
         } catch (IOException | RuntimeException e) {
             e.printStackTrace();
@@ -89,26 +88,6 @@ public final class FaultTableRun {
             case 3 -> limited.dataIn(disk.directory().resolve("data"));
             default -> limited;
         };
-    }
-
-    private static LoopbackNetwork useNames(ClusterProcesses nodes) throws IOException {
-        Map<Integer, NodeFiles> files = new TreeMap<>();
-        nodes.ids().forEach(id -> files.put(id, nodes.files(id)));
-        List<String> voters = files.keySet().stream()
-                .map(id -> "\"%d@%s:%d:%d\""
-                        .formatted(
-                                id,
-                                LoopbackNetwork.name(id),
-                                nodes.files(id).raftPort(),
-                                LoopbackNetwork.peerPort(nodes.files(id))))
-                .toList();
-        files.forEach((id, node) -> {
-            nodes.configure(id, "quorum.voters", voters);
-            nodes.configure(id, "raft.bind", "\"" + LoopbackNetwork.name(id) + ":" + node.raftPort() + "\"");
-            nodes.configure(
-                    id, "peer.bind", "\"" + LoopbackNetwork.name(id) + ":" + LoopbackNetwork.peerPort(node) + "\"");
-        });
-        return new LoopbackNetwork(files);
     }
 
     private List<Row> rows() {

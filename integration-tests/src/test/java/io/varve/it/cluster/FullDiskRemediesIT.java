@@ -9,6 +9,7 @@ import io.varve.client.Producer;
 import io.varve.client.ProducerRecord;
 import io.varve.client.VarveClient;
 import io.varve.client.VarveException;
+import io.varve.it.advice.FollowsAdvice;
 import io.varve.it.mqtt.Device;
 import io.varve.it.process.ClusterDisks;
 import io.varve.it.process.ClusterProcesses;
@@ -119,6 +120,7 @@ class FullDiskRemediesIT {
     }
 
     @Test
+    @FollowsAdvice("DISK_FULL")
     void shouldResumeAfterATrimWhenBothFollowersAreFull() throws IOException {
         fillAndFree(Kind.PLAIN, FOLLOWERS, TRIM);
     }
@@ -200,6 +202,15 @@ class FullDiskRemediesIT {
             await().atMost(RESUMES_WITHIN).until(() -> !acknowledges(topic));
         }
 
+        assertThat(new ClusterView(client, topic)
+                        .awaitProblem("DISK_FULL", "broker=" + full.get(0))
+                        .nextStep())
+                .contains(
+                        "trim or delete topics",
+                        "lower their retention",
+                        "local.retention.ms",
+                        "compact,delete",
+                        LARGER_DISK);
         long began = System.nanoTime();
         if (remedy.equals(LARGER_DISK)) {
             enlarge(full);
