@@ -23,7 +23,8 @@ class ManualTest {
 
     private static final Pattern CITED_CLASS = Pattern.compile("`(?!Xxx)([A-Z][a-z]\\w+)(?:[.](\\w+))?(?:[(][)])?`");
     private static final Pattern HEALTH_SOURCE = Pattern.compile(
-            "(broker/src/main/.*/diagnostics|features/.*/status)/(HealthCheck|\\w+Problems|\\w+Notices)[.]java");
+            "(broker/src/main/.*/diagnostics|features/.*/status)/(HealthCheck|\\w+Problems|\\w+Notices)[.]java"
+                    + "|.*/src/main/.*/(StaleMetadata|MemoryWatch|ConnectionCheck)[.]java");
     private static final Pattern REASON = Pattern.compile("\"([A-Z]+(?:_[A-Z]+)+)\"");
 
     private static final SourceTree TREE = SourceTree.ofThisRepository();
