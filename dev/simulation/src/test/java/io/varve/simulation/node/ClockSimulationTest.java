@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -22,8 +23,16 @@ class ClockSimulationTest {
 
     @Test
     void shouldAgeNothingTooFastAndEverythingInTheEnd() {
-        long from = Long.getLong("clock.from", 1);
-        long seeds = Long.getLong("clock.seeds", 14);
+        run(1, 14);
+    }
+
+    @Test
+    @Tag("release")
+    void shouldDoSoForManySeeds() {
+        run(Long.getLong("clock.from", 1), Long.getLong("clock.seeds", 1000));
+    }
+
+    private static void run(long from, long seeds) {
         Map<String, Long> counts = new TreeMap<>();
         List<Long> failed = new ArrayList<>();
         for (long seed = from; seed < from + seeds; seed++) {
