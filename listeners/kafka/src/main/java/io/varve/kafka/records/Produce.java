@@ -30,6 +30,7 @@ import io.varve.replication.AppendResult;
 import io.varve.transport.ProduceBatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
@@ -59,6 +60,7 @@ public final class Produce implements Handler<ProduceRequestData> {
     private final ProducerIds producerIds;
     private final LeaderHints hints;
     private final UnacknowledgedBatches unacknowledged = new UnacknowledgedBatches();
+    private final RetriedBatches retried = new RetriedBatches();
 
     public Produce(ProducerIds producerIds, Supplier<MetadataImage> image, String listener) {
         this.producerIds = producerIds;
@@ -102,7 +104,7 @@ public final class Produce implements Handler<ProduceRequestData> {
      *
      * @param mayResume whether the producer may be continuing a sequence that it began in a deleted topic of this name, or before it was evicted (P57)
      */
-    private record Sequenced(UnacknowledgedBatches.Batch batch, Order order, boolean mayResume) {
+    private record Sequenced(UnacknowledgedBatches.Batch batch, int records, Order order, boolean mayResume) {
         boolean resumes(short version) {
             return mayResume && (order == Order.RETRY || (order == Order.FIRST && version <= LAST_LEGACY_VERSION));
         }
@@ -226,7 +228,11 @@ public final class Produce implements Handler<ProduceRequestData> {
                     System.identityHashCode(response.call.connection()),
                     batch.getShort(at + BatchHeader.PRODUCER_EPOCH_AT),
                     batch.getInt(at + BatchHeader.BASE_SEQUENCE_AT));
-            return new Sequenced(sent, unacknowledged.arrived(sent, mayResume), mayResume);
+            return new Sequenced(
+                    sent,
+                    batch.getInt(at + BatchHeader.RECORD_COUNT_AT),
+                    unacknowledged.arrived(sent, mayResume),
+                    mayResume);
         }
 
         @Override
@@ -254,7 +260,7 @@ public final class Produce implements Handler<ProduceRequestData> {
                         "the batch is older than those that topic " + topic.name() + " remembers of its producer");
             } else if (error.getOutcome() == Outcome.OUTCOME_INDETERMINATE) {
                 fail(Codes.perhapsStored(reason), error.getMessage());
-            } else if (isUnknownProducer && sequenced != null && sequenced.isWorthRetrying()) {
+            } else if (sequenced != null && isCuredByRetry(reason, sequenced)) {
                 // Every client retries this code in order, and knows from it that nothing was stored.
                 fail(Errors.NOT_ENOUGH_REPLICAS, error.getMessage() + "; retry from the oldest unacknowledged batch");
             } else if (reason == ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION && !topic.exists()) {
@@ -264,6 +270,12 @@ public final class Produce implements Handler<ProduceRequestData> {
             } else {
                 fail(Codes.notStored(reason), error.getMessage());
             }
+        }
+
+        private boolean isCuredByRetry(ErrorReason reason, Sequenced sent) {
+            return reason == ErrorReason.ERROR_REASON_OUT_OF_ORDER_SEQUENCE_NUMBER
+                    ? retried.followsRetry(sent.batch())
+                    : reason == ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER_ID && sent.isWorthRetrying();
         }
 
         /** Refuses a batch that cannot be handed to the broker. */
@@ -277,6 +289,9 @@ public final class Produce implements Handler<ProduceRequestData> {
         private void fail(Errors error, String why) {
             response.hasFailed = true;
             result.setErrorCode(error.code());
+            if (sequenced != null && error.exception() instanceof RetriableException) {
+                retried.mustRetry(sequenced.batch(), sequenced.records());
+            }
             if (response.call.version() >= FIRST_VERSION_WITH_MESSAGES) {
                 result.setErrorMessage(why);
             }

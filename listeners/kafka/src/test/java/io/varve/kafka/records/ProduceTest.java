@@ -124,6 +124,22 @@ class ProduceTest extends DataListenerFixture {
         assertThat(writeId(2, 2)).isEqualTo(Errors.NONE);
     }
 
+    @Test
+    void shouldLetAProducerRetryTheBatchesBehindOneThatFailedRetriably() throws IOException {
+        start();
+        TestSchemaIds ids = new TestSchemaIds();
+        node.plane.writer().validateWith(ids);
+        node.configure("confluent.value.schema.validation", "true");
+        assertThat(writeId(1, 0)).isEqualTo(Errors.NONE);
+        ids.barrier = CompletableFuture.failedFuture(new TimeoutException());
+
+        assertThat(List.of(writeId(2, 1), writeId(1, 2), writeId(1, 3))).containsOnly(Errors.NOT_ENOUGH_REPLICAS);
+        assertThat(writeId(1, 3))
+                .as("the client has given up the others")
+                .isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        assertThat(List.of(writeId(1, 1), writeId(1, 2), writeId(1, 3))).containsOnly(Errors.NONE);
+    }
+
     private Errors writeId(int id, int sequence) throws IOException {
         var record = new SimpleRecord(1, TestSchemaIds.value(id));
         ByteBuffer batch = MemoryRecords.withIdempotentRecords(
