@@ -288,6 +288,9 @@ final class Claim {
     }
 
     private String remedy(long offset) {
+        if (offset == 0 && !isCompacted()) { // A trim would do nothing.
+            return "; repair the bucket, or disable tiering";
+        }
         return isCompacted()
                 ? "; repair the bucket, or restore the backup under another name and disable tiering"
                 : "; repair the bucket, "
