@@ -86,6 +86,7 @@ final class NodeProgress implements ProgressLoop.Host {
     /** Passes the metadata to the replicas. With the cluster clock, which starts after the registration, they wait for it (K4). */
     void whenTimeIsKnown(NodeWorld world, Loop.Factory factory, BrokerSession session, MetadataListener replicas) {
         if (world.plan().shape().clocks()) {
+            time.install();
             var unused = session.registered()
                     .thenRun(() -> time.start(factory, () -> control.source().listen(replicas)));
         } else {

@@ -55,10 +55,14 @@ final class NodeTime implements ClockLoop.Host {
         return clock;
     }
 
-    /** Makes the cluster time that of the process, and runs the action after the first range or 5 s (K4). */
+    /** Makes the cluster time that of the process. As on a node, nothing ages from the start until the first range (K4). */
+    void install() {
+        process.useTime(clock);
+    }
+
+    /** Runs the action after the first range or 5 s (K4). */
     void start(Loop.Factory loops, Runnable serve) {
         Loop loop = loops.open("clock", () -> {}, failure -> RunningNode.TASKS.broke("clock", failure));
-        process.useTime(clock);
         try {
             ClockLoop.start(process.node(), loop, clock, files.load(), this, RunningNode.TASKS);
         } catch (IOException e) {

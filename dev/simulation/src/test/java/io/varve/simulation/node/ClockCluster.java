@@ -103,6 +103,7 @@ final class ClockCluster {
             if (!process.alive()) {
                 process.start();
                 NodeTime started = new NodeTime(process, network, disk.newProcess(), () -> voters);
+                started.install();
                 time = started;
                 network.listen(id, (stream, from, hello) -> started.accept(stream));
                 started.start(
