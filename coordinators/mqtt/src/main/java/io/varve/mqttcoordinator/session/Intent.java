@@ -25,6 +25,9 @@ final class Intent {
     /** Whether the record may be in the log, so that it has to be searched for before it is appended. */
     boolean uncertain;
 
+    /** The reason code with which the message was refused, or 0. A repeat that is already queued gets the same answer. */
+    int refusal;
+
     Intent(String id) {
         this.id = id;
     }

@@ -109,6 +109,8 @@ final class PublishLane {
     private boolean finishUnsent(Item item) {
         if (item.intent() != null && item.intent().appended) {
             finish(item, ReasonCodes.SUCCESS);
+        } else if (item.intent() != null && item.intent().refusal != ReasonCodes.SUCCESS) {
+            finish(item, item.intent().refusal); // M8: without its intent, a further repeat would be appended too.
         } else if (item.admission() != null && item.admission().isRefused()) {
             finish(item, ReasonCodes.QUOTA_EXCEEDED);
         } else if ((item.from() != null && item.from().abandoned)

@@ -145,12 +145,15 @@ final class Publishes {
     /** The client may use the packet id again as soon as it has the refusal, so the intent's removal commits first. */
     private void refuse(
             Attachment from, Attachment.Outcome outcome, int packetId, @Nullable Intent intent, int reason) {
-        if (intent != null && from.session.intents.remove(packetId, intent)) {
-            shard.intents--;
-            shard.writer.commit(from.session, () -> settle(from, outcome, reason));
-        } else {
+        if (intent == null) {
             settle(from, outcome, reason);
+            return;
         }
+        intent.refusal = reason;
+        if (from.session.intents.remove(packetId, intent)) {
+            shard.intents--;
+        }
+        shard.writer.commit(from.session, () -> settle(from, outcome, reason));
     }
 
     /** M8: commits the intent with a lower bound of its offset, before the lane appends the message. */
