@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.it.advice;
 
-
 import java.io.IOException;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
