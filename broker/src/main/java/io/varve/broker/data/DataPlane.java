@@ -67,7 +67,7 @@ public final class DataPlane {
         this.produceBudget = new MemoryBudget(MemoryBudget.Kind.PRODUCE, limits.produceBudgetBytes(), resources);
         this.readBudget = new MemoryBudget(MemoryBudget.Kind.READ, limits.readBudgetBytes(), resources);
         this.queries = new PartitionQueries(lookup, router, writer.clock());
-        this.expiredArrivals = new ExpiredArrivals(writer.clock()::currentTimeMillis, writer.clock()::nanoTime);
+        this.expiredArrivals = new ExpiredArrivals(writer.clock());
         this.appends = new RecordAppends(this);
     }
 

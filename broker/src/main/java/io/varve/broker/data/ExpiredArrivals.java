@@ -2,6 +2,7 @@
 package io.varve.broker.data;
 
 import io.varve.broker.security.Caller;
+import io.varve.loop.LoopClock;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TieringConfigs;
@@ -12,7 +13,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,13 +47,11 @@ public final class ExpiredArrivals {
         }
     }
 
-    private final LongSupplier nowMillis;
-    private final LongSupplier nanoTime;
+    private final LoopClock clock;
     private final Map<UUID, Arrival> topics = new LinkedHashMap<>(); // guarded by this
 
-    ExpiredArrivals(LongSupplier nowMillis, LongSupplier nanoTime) {
-        this.nowMillis = nowMillis;
-        this.nanoTime = nanoTime;
+    ExpiredArrivals(LoopClock clock) {
+        this.clock = clock;
     }
 
     /** Returns the age beyond which a batch of this topic is reported. */
@@ -78,8 +76,10 @@ public final class ExpiredArrivals {
     }
 
     private void stored(TopicImage topic, long ageMaxMillis, Caller caller, long timestampMillis) {
-        long ageMillis = nowMillis.getAsLong() - timestampMillis;
-        if (ageMillis > ageMaxMillis && timestampMillis > 0 && !caller.isCluster()) {
+        long ageMillis = clock.currentTimeMillis() - timestampMillis;
+        boolean isOld = ageMillis > ageMaxMillis && timestampMillis > 0 && !caller.isCluster();
+        if (isOld
+                && clock.ages().of(timestampMillis) > ageMaxMillis) { // K7: retention leaves out a jump of the clocks.
             remember(topic, caller.describe(), timestampMillis, ageMillis);
         }
     }
@@ -92,7 +92,7 @@ public final class ExpiredArrivals {
     }
 
     private long forgetOld() {
-        long nowNanos = nanoTime.getAsLong();
+        long nowNanos = clock.nanoTime();
         topics.values().removeIf(arrival -> nowNanos - arrival.lastNanos >= REMEMBERED.toNanos());
         return nowNanos;
     }

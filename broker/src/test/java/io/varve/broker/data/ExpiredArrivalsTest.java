@@ -9,6 +9,8 @@ import io.netty.buffer.Unpooled;
 import io.varve.broker.data.ExpiredArrivals.Arrival;
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.security.Caller;
+import io.varve.loop.Ages;
+import io.varve.loop.LoopClock;
 import io.varve.proto.v1.AppendRequest;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
@@ -31,7 +33,23 @@ class ExpiredArrivalsTest {
     private static final long SECONDS = NOW / 1000;
 
     private final AtomicLong nanos = new AtomicLong();
-    private final ExpiredArrivals arrivals = new ExpiredArrivals(() -> NOW, nanos::get);
+    private List<Ages.Gap> gaps = List.of();
+    private final ExpiredArrivals arrivals = new ExpiredArrivals(new LoopClock() {
+        @Override
+        public long nanoTime() {
+            return nanos.get();
+        }
+
+        @Override
+        public long currentTimeMillis() {
+            return NOW;
+        }
+
+        @Override
+        public Ages ages() {
+            return new Ages(NOW, gaps);
+        }
+    });
     private TestDataPlane node;
     private Caller alice;
 
@@ -60,6 +78,16 @@ class ExpiredArrivalsTest {
                 .extracting(Arrival::sentence)
                 .asString()
                 .contains("topic orders", "alice", "meter-7", "looks like seconds");
+    }
+
+    @Test
+    void shouldNotReportABatchThatOnlyAJumpOfAllClocksMakesLookOld() { // K7
+        gaps = List.of(new Ages.Gap(NOW / 2, NOW));
+        store("orders", alice, NOW / 2);
+        assertThat(recent()).isEmpty();
+
+        store("orders", alice, SECONDS);
+        assertThat(recent()).hasSize(1);
     }
 
     @ParameterizedTest
