@@ -42,6 +42,7 @@ final class FetchPosition implements ReadHandle.Listener {
     private int readyBytes;
     private int creditBytes; // the limit of the read-ahead
     private boolean hasAnswered; // A reader always delivers something promptly.
+    private boolean hasDeliveredRecords;
     private boolean isRequested;
     private boolean isClosed;
     private boolean isErrorSent;
@@ -104,6 +105,7 @@ final class FetchPosition implements ReadHandle.Listener {
             if (isClosed || delivery.sizeBytes() == 0) {
                 delivery.batches().release();
             } else {
+                hasDeliveredRecords = true;
                 ready.add(delivery);
                 readyBytes += delivery.sizeBytes();
                 if (!isRequested) {
@@ -136,6 +138,11 @@ final class FetchPosition implements ReadHandle.Listener {
 
     boolean hasAnswered() {
         return hasAnswered;
+    }
+
+    /** Returns whether the reader's first records are still to come, unless it finds that there are none. */
+    boolean isStarting() {
+        return !hasDeliveredRecords && error == null && !isClosed && (!hasAnswered || isBehind());
     }
 
     int readyBytes() {

@@ -31,6 +31,9 @@ final class FetchSession implements KafkaConnection.State {
     /** How long read-ahead is kept for a client that does not ask for it. */
     private static final long UNUSED_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    /** How long a request waits for the readers that it has opened. A cold partition delays the others by at most this, and only once. */
+    private static final long NEW_READERS_MILLIS = 100;
+
     private static final long SWEEP_MILLIS = 1_000;
     private static final short FIRST_VERSION_WITH_TOPIC_IDS = 13;
     private static final int NO_SESSION = FetchMetadata.INVALID_SESSION_ID;
@@ -42,6 +45,7 @@ final class FetchSession implements KafkaConnection.State {
     private final FetchSet partitions;
     private @Nullable Call open;
     private Future<?> timeout = CompletableFuture.completedFuture(null);
+    private Future<?> newReadersTimeout = timeout;
     private long respondedNanos;
     private boolean isTimeUp;
     private boolean isSweepSet;
@@ -81,6 +85,11 @@ final class FetchSession implements KafkaConnection.State {
         respondIfReady();
         if (open == call && !isTimeUp) {
             timeout = connection.network().schedule(this::timeUp, request.maxWaitMs());
+        }
+        if (open == call && partitions.awaitsNewReaders()) {
+            newReadersTimeout = connection.network().schedule(this::newReadersTimeUp, NEW_READERS_MILLIS);
+        } else {
+            partitions.stopAwaitingNewReaders();
         }
     }
 
@@ -139,6 +148,11 @@ final class FetchSession implements KafkaConnection.State {
         respondIfReady();
     }
 
+    private void newReadersTimeUp() {
+        partitions.stopAwaitingNewReaders();
+        respondIfReady();
+    }
+
     private void respondIfReady() {
         Call call = open;
         if (call == null || !partitions.isReady(isTimeUp)) {
@@ -153,10 +167,11 @@ final class FetchSession implements KafkaConnection.State {
         call.answer(response.setSessionId(id).setThrottleTimeMs(reads.throttleMillis()));
     }
 
-    /** Cancels the timer too: a busy client would otherwise pile up timers for its whole maximum wait. */
+    /** Cancels the timers too: a busy client would otherwise pile up timers for its whole maximum wait. */
     private void endRequest() {
         open = null;
         timeout.cancel(false);
+        newReadersTimeout.cancel(false);
     }
 
     private void scheduleSweep() {

@@ -7,12 +7,14 @@ import io.varve.kafka.wire.KafkaConnection;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.replication.ReadIsolation;
 import java.lang.ref.WeakReference;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -49,6 +51,7 @@ final class FetchSet {
 
     // The open request, and its totals over the pending members.
     private @Nullable FetchRequestData request;
+    private final Queue<FetchPosition> starting = new ArrayDeque<>(0); // the readers that it has opened, and waits for
     private long readyBytes;
     private int awaited;
     private boolean hasFailed;
@@ -108,6 +111,7 @@ final class FetchSet {
     /** Removes all members, and abandons the open request. */
     void forgetAll() {
         request = null;
+        starting.clear();
         if (memberBytes > 0) {
             long now = System.nanoTime();
             List<FetchedPartition> all = new ArrayList<>();
@@ -209,6 +213,7 @@ final class FetchSet {
                     open.rackId(),
                     creditBytes(partition, open),
                     () -> changed(partition));
+            starting.add(partition.position);
         } catch (BrokerException refusal) {
             partition.refusal = refusal.error();
         }
@@ -245,6 +250,9 @@ final class FetchSet {
 
     /** Returns whether the open request must be answered now. If it must wait for memory, this releases that of the former members. */
     boolean isReady(boolean isTimeUp) {
+        if (awaitsNewReaders()) {
+            return false;
+        }
         int minBytes = Objects.requireNonNull(request).minBytes();
         if ((readyBytes > 0 && (readyBytes >= minBytes || reads.isFull()))
                 || ((hasFailed || isTimeUp) && awaited == 0)) {
@@ -256,10 +264,28 @@ final class FetchSet {
         return false;
     }
 
+    /**
+     * Returns whether the open request waits for the first records of a reader that it has opened. Kafka reads all partitions before it responds,
+     * so applications expect a consumer's first poll to return the records of each.
+     */
+    boolean awaitsNewReaders() {
+        while (!starting.isEmpty() && !starting.element().isStarting()) {
+            starting.remove();
+        }
+        return !starting.isEmpty()
+                && readyBytes < Objects.requireNonNull(request).maxBytes()
+                && !reads.isFull();
+    }
+
+    void stopAwaitingNewReaders() {
+        starting.clear();
+    }
+
     /** Ends the open request. The response has the members that are new, or that have records, an error or other offsets than before. */
     FetchResponseData respond(short version, LeaderHints hints) {
         FetchRequestData open = Objects.requireNonNull(request);
         request = null;
+        starting.clear();
         if (hasNewMetadata()) { // An ACL may have been revoked while the request waited.
             pending.forEach(partition -> partition.refuseIfDenied(reads));
         }

@@ -132,6 +132,49 @@ class FetchTest extends DataListenerFixture {
         assertThat(ask(fetch(NAME, 9).setRackId("b")).errorCode()).isEqualTo(Errors.OFFSET_OUT_OF_RANGE.code());
     }
 
+    /** A busy machine may delay a reader beyond the wait, so this looks for a series that answering with the first delivery would not give. */
+    @Test
+    void shouldReturnTheRecordsOfAllPartitionsToANewConsumer() throws IOException {
+        start();
+        node.fill(0, 1, 100);
+        node.fill(1, 1, 100);
+
+        await().atMost(Duration.ofSeconds(50)).until(() -> {
+            int complete = 0;
+            while (complete < 20 && partitionsOfFirstFetch().size() == 2) {
+                complete++;
+            }
+            return complete == 20;
+        });
+    }
+
+    @Test
+    void shouldNotKeepANewConsumerWaitingForAPartitionThatIsCold() throws IOException {
+        setup.tailBytes = 50_000;
+        start();
+        node.fill(0, 3, 100_000);
+        node.fill(1, 1, 100);
+        node.cold.pause();
+
+        assertThat(partitionsOfFirstFetch()).containsExactly(1);
+        node.cold.resume();
+    }
+
+    private List<Integer> partitionsOfFirstFetch() throws IOException {
+        FetchRequestData request = fetch(NAME, 0).setMaxWaitMs(Integer.MAX_VALUE);
+        request.topics()
+                .get(0)
+                .setPartitions(
+                        List.of(first(request), first(request).duplicate().setPartition(1)));
+        try (TestConnection consumer = listener.connect()) {
+            return ((FetchResponseData) consumer.ask(VERSION, request).data())
+                    .responses().get(0).partitions().stream()
+                            .filter(data -> data.records().sizeInBytes() > 0)
+                            .map(PartitionData::partitionIndex)
+                            .toList();
+        }
+    }
+
     @Test
     void shouldWaitForMinBytes() throws IOException {
         start();
