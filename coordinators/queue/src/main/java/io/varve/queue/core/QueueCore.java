@@ -103,9 +103,7 @@ public final class QueueCore {
         } else if (phase == Phase.CHECKING) {
             head.open();
         } else if (phase == Phase.OPEN) {
-            if (isTick) {
-                retention.refresh();
-            }
+            retention.refresh(); // Q16: a worker that asks after a trim has returned must not get its records.
             work();
         }
         confirmations.expire(latestError());

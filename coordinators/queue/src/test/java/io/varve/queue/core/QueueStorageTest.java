@@ -112,6 +112,17 @@ class QueueStorageTest extends CoreFixture {
     }
 
     @Test
+    void shouldNotDeliverWhatWasReadAheadOnceATrimHasReturned() { // Q16
+        var worker = start();
+        queue.append(5);
+        worker.take(1);
+
+        queue.logStartOffset = 4;
+
+        assertThat(worker.take(9)).containsExactly(4L);
+    }
+
+    @Test
     void shouldDeliverOnlyRecordsThatTheLogHas() {
         var worker = start();
         queue.append(1, BatchContents.Whole.NONE);
