@@ -47,6 +47,9 @@ final class FollowerSession {
 
     private static final long MIN_BACKOFF_NANOS = 20_000_000L;
     private static final long MAX_BACKOFF_NANOS = 1_000_000_000L;
+    /** A follower can learn before its leader that the topic was deleted or reassigned. The leader waits this long for that metadata. */
+    private static final long REMOVAL_GRACE_NANOS = 1_000_000_000L;
+
     private static final int MAX_TIMEOUT_DOUBLINGS = 3;
     private static final long NO_HORIZON = -1;
 
@@ -78,6 +81,7 @@ final class FollowerSession {
     private long horizonAtStart = NO_HORIZON;
 
     private boolean cannotFollow;
+    private OptionalLong removedNanos = OptionalLong.empty(); // when a streaming follower said that it has no replica
     private @Nullable FullFollower full; // while the follower reports a full disk in this session
     private boolean isRebuildDue; // The next handshake resets the follower's log, if it begins at once (H16).
 
@@ -362,6 +366,7 @@ final class FollowerSession {
         stage = Stage.STREAM;
         timeouts = 0;
         cannotFollow = false;
+        removedNanos = OptionalLong.empty();
         long from = ack.writtenEndOffset();
         firstOffset = from;
         pusher.startAt(from, from == truncation.toOffset() ? prevEpochAtTruncation : epoch.epochBefore(from));
@@ -403,8 +408,12 @@ final class FollowerSession {
         if (code == NackCode.CORRUPT) {
             verifyOwnCopy(nack.here().logEndOffset());
         }
-        boolean replicaRemoved = code == NackCode.UNKNOWN_REPLICA && stage == Stage.STREAM;
-        cannotFollow |= code == NackCode.STORAGE_ERROR || replicaRemoved;
+        if (code == NackCode.UNKNOWN_REPLICA && stage == Stage.STREAM) {
+            removedNanos = OptionalLong.of(nowNanos);
+        }
+        cannotFollow |= code == NackCode.STORAGE_ERROR
+                || (code == NackCode.UNKNOWN_REPLICA
+                        && nowNanos - removedNanos.orElse(nowNanos) >= REMOVAL_GRACE_NANOS);
         boolean retryImmediately =
                 code == NackCode.GAP || code == NackCode.EPOCH_MISMATCH || code == NackCode.UNKNOWN_SESSION;
         restartWithBackoff(nowNanos, retryImmediately);

@@ -212,12 +212,22 @@ class FollowerSessionTest extends LeaderFixture {
 
     @Test
     void shouldWantAFollowerOutThatSaysItCannotFollowThoughNothingIsAppended() {
-        for (NackCode code : List.of(NackCode.UNKNOWN_REPLICA, NackCode.STORAGE_ERROR)) {
-            replaceStage(Durability.FLUSHED, DEFAULT);
-            stage.lead(List.of(1, 2, 3)).links(2, 3).streams(2, 0).streams(3, 0);
-            stage.nack(2, code);
-            assertThat(stage.lastProposed()).as("%s", code).containsExactly(1, 3);
+        stage.lead(List.of(1, 2, 3)).links(2, 3).streams(2, 0).streams(3, 0);
+        stage.nack(2, NackCode.STORAGE_ERROR);
+        assertThat(stage.lastProposed()).containsExactly(1, 3);
+    }
+
+    @Test
+    void shouldWaitASecondForTheDeletionOfATopicBeforeItRemovesAFollowerWithoutAReplica() {
+        stage.lead(List.of(1, 2, 3)).links(2, 3).streams(2, 0).streams(3, 0);
+        for (int i = 0; i < 4; i++) {
+            stage.nack(2, NackCode.UNKNOWN_REPLICA).pass(250 * MILLIS);
         }
+        assertThat(stage.proposals).isEmpty();
+
+        stage.nack(2, NackCode.UNKNOWN_REPLICA);
+
+        assertThat(stage.lastProposed()).containsExactly(1, 3);
     }
 
     @Test
