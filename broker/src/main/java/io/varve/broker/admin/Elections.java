@@ -45,7 +45,7 @@ final class Elections {
         List<PartitionToElect> elections = new ArrayList<>();
         List<ElectionResult.Builder> pending = new ArrayList<>();
         for (PartitionElection one :
-                request.getPartitionsCount() == 0 ? notPreferred(image) : request.getPartitionsList()) {
+                request.getPartitionsCount() == 0 ? notPreferred(image, false) : request.getPartitionsList()) {
             var result = response.addResultsBuilder().setTopic(one.getTopic()).setPartition(one.getPartition());
             try {
                 elections.add(election(image, one, transfer));
@@ -83,18 +83,29 @@ final class Elections {
         return PartitionToElect.transfer(topicId, one.getPartition(), new BrokerRef(target.id(), target.epoch()));
     }
 
-    /** The partitions whose preferred replica is in the ISR but is not the leader. */
-    private static List<PartitionElection> notPreferred(MetadataImage image) {
+    /**
+     * Returns as many of the partitions that their preferred replica does not lead as one request may have.
+     *
+     * @param includeOutOfSync whether those whose preferred replica is not in the ISR follow the others
+     */
+    static List<PartitionElection> notPreferred(MetadataImage image, boolean includeOutOfSync) {
         List<PartitionElection> found = new ArrayList<>();
+        List<PartitionElection> outOfSync = new ArrayList<>();
         image.topics().all().stream()
                 .sorted(Comparator.comparing(TopicImage::name))
                 .forEach(topic -> topic.partitions().stream()
-                        .filter(PartitionListings::hasOtherThanPreferredLeader)
-                        .filter(p -> p.isr().contains(p.replicas().get(0)))
-                        .forEach(p -> found.add(PartitionElection.newBuilder()
-                                .setTopic(topic.name())
-                                .setPartition(p.partition())
-                                .build())));
+                        .filter(p -> p.leader() != p.replicas().get(0))
+                        .forEach(p -> (p.hasLeader()
+                                                && p.isr().contains(p.replicas().get(0))
+                                        ? found
+                                        : outOfSync)
+                                .add(PartitionElection.newBuilder()
+                                        .setTopic(topic.name())
+                                        .setPartition(p.partition())
+                                        .build())));
+        if (includeOutOfSync) {
+            found.addAll(outOfSync);
+        }
         return found.subList(0, Math.min(found.size(), AdminErrors.MAX_ITEMS));
     }
 }

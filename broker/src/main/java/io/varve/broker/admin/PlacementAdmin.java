@@ -10,6 +10,7 @@ import io.varve.metadata.balance.PlanTask;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.BrokerImage.Duty;
+import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.v1.AlterReassignmentsRequest;
 import io.varve.proto.v1.AlterReassignmentsResponse;
@@ -49,16 +50,18 @@ public final class PlacementAdmin {
                 Elections.elect(context.controllerFor(caller), context.image().get(), request));
     }
 
-    /** Elects preferred leaders for as many partitions as an {@link ItemBatch} takes, or for all that need it if the list is empty. */
+    /** Elects preferred leaders for as many partitions as an {@link ItemBatch} takes, or for all that need it if the list is empty. As in Kafka, those include the partitions whose preferred replica cannot lead. */
     public Authorized<List<PartitionElection>, List<ElectionResult>> preferredElections(Caller caller) {
         var preferred = ElectLeadersRequest.newBuilder()
                 .setType(ElectionType.ELECTION_TYPE_PREFERRED)
                 .build();
         caller.authorize(preferred);
         Authorized<List<PartitionElection>, List<ElectionResult>> elect = context.onCallThread(caller, part -> {
-            var request = preferred.toBuilder().addAllPartitions(part).build();
-            return Elections.elect(
-                            context.controllerFor(caller), context.image().get(), request)
+            MetadataImage image = context.image().get();
+            var request = preferred.toBuilder()
+                    .addAllPartitions(part.isEmpty() ? Elections.notPreferred(image, true) : part)
+                    .build();
+            return Elections.elect(context.controllerFor(caller), image, request)
                     .thenApply(ElectLeadersResponse::getResultsList);
         });
         return partitions -> ItemBatch.inParts(

@@ -73,10 +73,12 @@ public record ElectLeaders(Broker broker) implements Handler<ElectLeadersRequest
         // As in Kafka, the response to a request for all partitions omits those that needed no election.
         call.answer(elections
                 .submit(wanted)
-                .thenApply(results -> response(results.stream()
-                        .map(outcome)
-                        .filter(one -> !all || Codes.code(one.error()) != Errors.ELECTION_NOT_NEEDED.code())
-                        .toList())));
+                .thenApply(results -> response(
+                        request,
+                        results.stream()
+                                .map(outcome)
+                                .filter(one -> !all || Codes.code(one.error()) != Errors.ELECTION_NOT_NEEDED.code())
+                                .toList())));
     }
 
     private static <I> List<I> named(ElectLeadersRequestData request, BiFunction<String, Integer, I> item) {
@@ -94,16 +96,21 @@ public record ElectLeaders(Broker broker) implements Handler<ElectLeadersRequest
         Error error = AdminErrors.invalid("the election type is %d, but must be 0 (preferred) or 1 (unclean)"
                         .formatted(request.electionType()))
                 .error();
-        return response(named(request, (topic, partition) -> new Outcome(topic, partition, error)))
+        return response(request, named(request, (topic, partition) -> new Outcome(topic, partition, error)))
                 .setErrorCode(Errors.INVALID_REQUEST.code());
     }
 
-    private static ElectLeadersResponseData response(List<Outcome> outcomes) {
+    private static ElectLeadersResponseData response(ElectLeadersRequestData request, List<Outcome> outcomes) {
         Map<String, List<PartitionResult>> topics = new TreeMap<>();
         for (Outcome outcome : outcomes) {
+            short code = Codes.code(outcome.error());
+            if (code == Errors.ELIGIBLE_LEADERS_NOT_AVAILABLE.code()
+                    && request.electionType() == ElectionType.PREFERRED.value) {
+                code = Errors.PREFERRED_LEADER_NOT_AVAILABLE.code();
+            }
             PartitionResult answer = new PartitionResult()
                     .setPartitionId(outcome.partition())
-                    .setErrorCode(Codes.code(outcome.error()))
+                    .setErrorCode(code)
                     .setErrorMessage(Codes.message(outcome.error()));
             topics.computeIfAbsent(outcome.topic(), topic -> new ArrayList<>()).add(answer);
         }
