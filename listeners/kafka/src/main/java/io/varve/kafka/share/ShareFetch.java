@@ -84,6 +84,8 @@ public record ShareFetch(ShareSessions sessions, LeaderHints hints) implements H
         if (!isFinal) {
             update(session, request);
         }
+        List<SharePartition> listed =
+                request.shareSessionEpoch() == ShareRequestMetadata.INITIAL_EPOCH ? session.partitions() : List.of();
         var acknowledged = acks.apply(session.queue());
         boolean isFetching = !isFinal && request.maxRecords() > 0;
         CompletableFuture<List<AcquiredRecords>> fetched = isFetching
@@ -102,7 +104,8 @@ public record ShareFetch(ShareSessions sessions, LeaderHints hints) implements H
                 (results, records) -> session.connection().network().enqueue(() -> {
                     int count =
                             results.size() + records.size() + session.failures().size();
-                    Response response = new Response(sessions.lockMillis(key), count);
+                    Response response = new Response(sessions.lockMillis(key), count + listed.size());
+                    listed.forEach(response::of);
                     results.forEach(response::addAcknowledged);
                     records.forEach(acquired -> response.addRecords(session, acquired));
                     if (isFetching) {
@@ -123,7 +126,7 @@ public record ShareFetch(ShareSessions sessions, LeaderHints hints) implements H
         }
     }
 
-    /** Lists only the partitions that have records, an error or acknowledgements. */
+    /** After a session's first response, it lists only the partitions that have records, an error or acknowledgements. */
     private final class Response {
         final ShareFetchResponseData data = new ShareFetchResponseData();
         private final List<AcquiredRecords> held = new ArrayList<>();

@@ -12,8 +12,8 @@ import io.varve.kafka.wire.ShareRequestParser;
 import io.varve.proto.v1.Error;
 import io.varve.queue.core.QueueCore.Departure;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -36,7 +36,7 @@ final class ShareSession implements QueueSession.Listener {
     private final KafkaConnection connection;
     private final String principal;
     private final QueueSession queue;
-    private final Set<SharePartition> partitions = new HashSet<>();
+    private final Set<SharePartition> partitions = new LinkedHashSet<>();
 
     /** The partitions that the next fetch attaches, each with its latest result. */
     private final Map<SharePartition, PartitionResult> unattached = new LinkedHashMap<>();
@@ -59,6 +59,10 @@ final class ShareSession implements QueueSession.Listener {
 
     QueueSession queue() {
         return queue;
+    }
+
+    List<SharePartition> partitions() {
+        return List.copyOf(partitions);
     }
 
     boolean isClosed() {

@@ -112,6 +112,13 @@ class ShareFetchTest {
     }
 
     @Test
+    void shouldListAnEmptyPartitionOnlyInTheFirstResponseOfASession() throws IOException {
+        assertThat(only(first.ask(first.fetch(1).setMaxWaitMs(0))).partitionIndex())
+                .isEqualTo(1);
+        assertThat(first.ask(first.fetch(1).setMaxWaitMs(0)).responses()).isEmpty();
+    }
+
+    @Test
     void shouldExceedMaxRecordsOnlyToFinishABatch() throws IOException {
         produce(5);
 
