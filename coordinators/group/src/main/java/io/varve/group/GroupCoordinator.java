@@ -61,6 +61,7 @@ public final class GroupCoordinator implements AutoCloseable {
         void close();
     }
 
+    private final GroupSettings settings;
     private final KafkaMachines machines;
     private final Coordinator<KafkaGroups> runtime;
 
@@ -79,6 +80,7 @@ public final class GroupCoordinator implements AutoCloseable {
     public GroupCoordinator(
             GroupSettings settings, StateMemory pool, Loop.Factory loops, BiConsumer<String, Throwable> onFailure) {
         CoordinatorMemory memory = new CoordinatorMemory(pool, StateShare.GROUPS);
+        this.settings = settings;
         this.machines = new KafkaMachines(settings, memory, group -> sessions().groupChanged(group));
         this.runtime = new Coordinator<>(
                 GroupSettings.TOPIC,
@@ -308,5 +310,9 @@ public final class GroupCoordinator implements AutoCloseable {
     @Override
     public void close() {
         runtime.close();
+    }
+
+    public GroupSettings settings() {
+        return settings;
     }
 }

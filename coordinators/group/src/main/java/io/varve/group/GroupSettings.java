@@ -12,20 +12,38 @@ import java.time.Duration;
  * @param offsetsRetention a group without members, and positions in topics that no member reads, are forgotten after so long
  * @param expiryCheck how often that is looked at
  * @param membersMax of one group
+ * @param classic what applies only to members of Kafka's classic protocol
  */
 public record GroupSettings(
         Duration sessionTimeout,
         Duration heartbeatInterval,
         Duration offsetsRetention,
         Duration expiryCheck,
-        int membersMax) {
+        int membersMax,
+        Classic classic) {
+    /**
+     * A classic member chooses its own session timeout, within these bounds.
+     *
+     * @param initialRebalanceDelay how long an empty group waits for further members after the first has joined
+     */
+    public record Classic(Duration minSessionTimeout, Duration maxSessionTimeout, Duration initialRebalanceDelay) {
+        /** These are Kafka's defaults. */
+        public static final Classic DEFAULT =
+                new Classic(Duration.ofSeconds(6), Duration.ofMinutes(30), Duration.ofSeconds(3));
+    }
+
     /** Of the internal topic; never changed, since a group's partition is computed from it. */
     public static final int PARTITIONS = 16;
 
     public static final CoordinatorTopic TOPIC = new CoordinatorTopic(GroupCoordinator.TOPIC, PARTITIONS, "group");
 
     public static final GroupSettings DEFAULT = new GroupSettings(
-            Duration.ofSeconds(15), Duration.ofSeconds(1), Duration.ofDays(7), Duration.ofMinutes(10), 10_000);
+            Duration.ofSeconds(15),
+            Duration.ofSeconds(1),
+            Duration.ofDays(7),
+            Duration.ofMinutes(10),
+            10_000,
+            Classic.DEFAULT);
 
     /** Returns the partition of the internal topic that stores this group. */
     public static int partitionOf(String group) {

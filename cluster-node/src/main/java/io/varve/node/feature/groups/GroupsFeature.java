@@ -52,6 +52,27 @@ public final class GroupsFeature implements Feature.WithTopic {
             "members",
             "The maximum number of members in one consumer group. The coordinator refuses further"
                     + " members. Raise it for larger groups.");
+    private static final SettingKey<Integer> CLASSIC_MIN_SESSION = SettingKey.millis(
+            "group.min.session.timeout.ms",
+            6000,
+            1,
+            SettingKey.MAX_MS,
+            "The shortest session.timeout.ms that a member of Kafka's classic group protocol may choose. Lower it to"
+                    + " detect failed consumers sooner, as in tests. Use the same value on every node.");
+    private static final SettingKey<Integer> CLASSIC_MAX_SESSION = SettingKey.millis(
+            "group.max.session.timeout.ms",
+            1_800_000,
+            1,
+            SettingKey.MAX_MS,
+            "The longest session.timeout.ms that a member of Kafka's classic group protocol may choose. Raise it for"
+                    + " static members that keep their partitions during a long restart. Use the same value on every node.");
+    private static final SettingKey<Integer> CLASSIC_INITIAL_DELAY = SettingKey.millis(
+            "group.initial.rebalance.delay.ms",
+            3000,
+            0,
+            SettingKey.MAX_MS,
+            "How long an empty group of Kafka's classic protocol waits for further members before its first"
+                    + " assignment. Set it to 0 in tests, so that a single consumer starts at once.");
     private static final SettingKey<Integer> OFFSETS_RETENTION = SettingKey.whole(
             "offsets.retention.minutes",
             7 * 24 * 60,
@@ -72,7 +93,15 @@ public final class GroupsFeature implements Feature.WithTopic {
     public static final FeatureSettings SETTINGS = new FeatureSettings(
             "Consumer groups",
             "Producers",
-            List.of(GROUP_SESSION, GROUP_HEARTBEAT, GROUP_MEMBERS, OFFSETS_RETENTION, OFFSETS_CHECK),
+            List.of(
+                    GROUP_SESSION,
+                    GROUP_HEARTBEAT,
+                    GROUP_MEMBERS,
+                    CLASSIC_MIN_SESSION,
+                    CLASSIC_MAX_SESSION,
+                    CLASSIC_INITIAL_DELAY,
+                    OFFSETS_RETENTION,
+                    OFFSETS_CHECK),
             (values, storage, memory) -> read(values));
 
     private final FeatureContext node;
@@ -92,7 +121,8 @@ public final class GroupsFeature implements Feature.WithTopic {
                 values.millis(GROUP_HEARTBEAT),
                 Duration.ofMinutes(values.take(OFFSETS_RETENTION)),
                 values.millis(OFFSETS_CHECK),
-                values.take(GROUP_MEMBERS));
+                values.take(GROUP_MEMBERS),
+                readClassic(values));
         if (groups.heartbeatInterval().multipliedBy(2).compareTo(groups.sessionTimeout()) > 0) {
             values.problem(
                     "group.consumer.session.timeout.ms (%d) must be at least twice group.consumer.heartbeat.interval.ms (%d)"
@@ -101,6 +131,16 @@ public final class GroupsFeature implements Feature.WithTopic {
                                     groups.heartbeatInterval().toMillis()));
         }
         return groups;
+    }
+
+    private static GroupSettings.Classic readClassic(SettingValues values) {
+        Duration min = values.millis(CLASSIC_MIN_SESSION);
+        Duration max = values.millis(CLASSIC_MAX_SESSION);
+        if (min.compareTo(max) > 0) {
+            values.problem("group.min.session.timeout.ms (%d) must be at most group.max.session.timeout.ms (%d)"
+                    .formatted(min.toMillis(), max.toMillis()));
+        }
+        return new GroupSettings.Classic(min, max, values.millis(CLASSIC_INITIAL_DELAY));
     }
 
     @Override

@@ -174,7 +174,12 @@ class ShareGroupsTest {
     void shouldRefuseMembersBeyondTheLimit() {
         var usual = GroupSettings.DEFAULT;
         log = new TestLog(new GroupSettings(
-                usual.sessionTimeout(), usual.heartbeatInterval(), usual.offsetsRetention(), usual.expiryCheck(), 1));
+                usual.sessionTimeout(),
+                usual.heartbeatInterval(),
+                usual.offsetsRetention(),
+                usual.expiryCheck(),
+                1,
+                usual.classic()));
         lead();
         join("a");
 

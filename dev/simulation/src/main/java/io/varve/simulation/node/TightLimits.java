@@ -27,7 +27,12 @@ final class TightLimits {
 
     /** Short sessions: members are lost, and come back, within a run. What is forgotten by the calendar stays: clocks jump by hours. */
     static final GroupSettings GROUPS = new GroupSettings(
-            Duration.ofSeconds(5), Duration.ofMillis(500), Duration.ofDays(7), Duration.ofSeconds(7), 100);
+            Duration.ofSeconds(5),
+            Duration.ofMillis(500),
+            Duration.ofDays(7),
+            Duration.ofSeconds(7),
+            100,
+            GroupSettings.Classic.DEFAULT);
 
     private static final long STAGED_BYTES_MAX = 64 << 10;
     private static final int SEGMENT_BYTES = 2 << 10;

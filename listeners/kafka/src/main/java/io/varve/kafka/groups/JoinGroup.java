@@ -15,20 +15,17 @@ import org.apache.kafka.common.requests.JoinGroupResponse;
 /** Joins a group with the classic protocol. */
 public record JoinGroup(Broker broker) implements Handler<JoinGroupRequestData> {
 
-    /** A classic member chooses its own session timeout, within Kafka's default bounds. */
-    private static final int SESSION_MIN_MILLIS = 6000;
-
-    private static final int SESSION_MAX_MILLIS = 30 * 60 * 1000;
-
     @Override
     public void handle(Call call, JoinGroupRequestData request) {
         GroupCoordinator groups = broker.groups().forMember(call.caller(), request.groupId());
         GroupRequests.requireId(request.groupId());
         int session = request.sessionTimeoutMs();
-        if (session < SESSION_MIN_MILLIS || session > SESSION_MAX_MILLIS) {
+        long min = groups.settings().classic().minSessionTimeout().toMillis();
+        long max = groups.settings().classic().maxSessionTimeout().toMillis();
+        if (session < min || session > max) {
             throw Errors.INVALID_SESSION_TIMEOUT.exception(
-                    "group %s: session.timeout.ms is %d, but must be from %d to %d"
-                            .formatted(request.groupId(), session, SESSION_MIN_MILLIS, SESSION_MAX_MILLIS));
+                    "group %s: session.timeout.ms is %d, but must be from %d to %d (group.min.session.timeout.ms and group.max.session.timeout.ms)"
+                            .formatted(request.groupId(), session, min, max));
         }
         CompletableFuture<JoinGroupResponseData> answer = new CompletableFuture<>();
         GroupRequests.failWith(
