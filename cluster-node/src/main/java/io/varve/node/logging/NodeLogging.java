@@ -82,6 +82,7 @@ public final class NodeLogging extends ContextAwareBase implements Configurator 
         own.setLevel(Level.INFO);
         context.getLogger(AuditLog.NAME).setLevel(Level.INFO);
         context.addTurboFilter(new AllocationFailureFilter());
+        context.addTurboFilter(new GroupWarningFilter());
         quietRatis(context);
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
@@ -164,6 +165,9 @@ public final class KafkaOffsets {
             Map<String, Uuid> ids = new HashMap<>();
             List<OffsetFetchResponseTopics> unknown = new ArrayList<>();
             OffsetFetchRequestGroup request = asked.duplicate();
+            if (asked.memberId() == null && asked.memberEpoch() >= 0) {
+                request.setMemberId(""); // Kafka's state machine would look the null up, and throw.
+            }
             if (withIds && asked.topics() != null) {
                 request.setTopics(new ArrayList<>());
                 for (OffsetFetchRequestTopics topic : asked.topics()) {
@@ -189,8 +193,12 @@ public final class KafkaOffsets {
                         topic.setTopicId(ids.getOrDefault(
                                 topic.name(), known == null ? Uuid.ZERO_UUID : KafkaTopics.id(known.id())));
                     });
-                    answer.topics().removeIf(topic -> topic.topicId().equals(Uuid.ZERO_UUID));
-                    answer.topics().addAll(unknown);
+                    // Kafka's list is immutable for a group that does not exist.
+                    answer.setTopics(Stream.concat(
+                                    answer.topics().stream()
+                                            .filter(topic -> !topic.topicId().equals(Uuid.ZERO_UUID)),
+                                    unknown.stream())
+                            .toList());
                 }
                 return answer;
             } catch (ApiException e) {

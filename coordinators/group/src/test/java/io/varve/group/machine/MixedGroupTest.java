@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.coordinator.core.Done;
 import io.varve.group.GroupClient;
+import io.varve.group.GroupSettings;
 import io.varve.group.machine.TestLog.Asked;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.HeartbeatResponse;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Subscription;
@@ -17,9 +19,13 @@ import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocol;
 import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocolCollection;
 import org.apache.kafka.common.message.JoinGroupResponseData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Members of Kafka's classic protocol and newer ones in one group. */
 class MixedGroupTest {
@@ -48,6 +54,38 @@ class MixedGroupTest {
         assertThat(early.refusal().getReason()).isEqualTo(ErrorReason.ERROR_REASON_COORDINATOR_LOAD_IN_PROGRESS);
         assertThat(early.refusal().getRetriable()).isTrue();
         assertThat(log.failures).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 3_000})
+    void shouldAnswerTheFirstClassicMemberAfterTheInitialDelay(int delayMillis) {
+        GroupSettings usual = GroupSettings.DEFAULT;
+        var delayed = new GroupSettings.Classic(Duration.ZERO, Duration.ofHours(1), Duration.ofMillis(delayMillis));
+        TestLog own = new TestLog(new GroupSettings(
+                usual.sessionTimeout(),
+                usual.heartbeatInterval(),
+                usual.offsetsRetention(),
+                usual.expiryCheck(),
+                10,
+                delayed));
+        own.lead();
+        CompletableFuture<JoinGroupResponseData> joined = new CompletableFuture<>();
+
+        own.write(KafkaMembers.join(
+                new KafkaCaller(GroupClient.NODE, ApiKeys.JOIN_GROUP, WITHOUT_KNOWN_ID), classicMember(), joined));
+        own.pass(1);
+        assertThat(joined.isDone()).isEqualTo(delayMillis == 0);
+        own.pass(delayMillis);
+
+        assertThat(joined).isCompletedWithValueMatching(answer -> answer.generationId() == 1);
+    }
+
+    @Test
+    void shouldFindNoOffsetsAndNoErrorForAllTopicsOfANewGroup() {
+        var all = new OffsetFetchRequestGroup().setGroupId("new").setTopics(null);
+
+        assertThat(log.read(KafkaOffsets.fetch(all, 10, true)).get())
+                .isEqualTo(new OffsetFetchResponseGroup().setGroupId("new"));
     }
 
     private static JoinGroupRequestData classicMember() {

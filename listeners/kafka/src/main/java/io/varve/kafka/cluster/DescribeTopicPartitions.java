@@ -62,7 +62,7 @@ public record DescribeTopicPartitions(Broker broker) implements Handler<Describe
                 continue;
             }
             List<PartitionImage> partitions = topic.get().partitions();
-            int end = Math.min(partitions.size(), first + room);
+            int end = (int) Math.min(partitions.size(), (long) first + room);
             answer.topics().add(describe(topic.get(), partitions.subList(Math.min(first, end), end), brokers));
             room -= Math.max(0, end - first);
             if (end < partitions.size()) {

@@ -9,6 +9,9 @@ import io.varve.kafka.wire.Handler;
 import java.util.List;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
 import org.apache.kafka.common.message.LeaveGroupRequestData.MemberIdentity;
+import org.apache.kafka.common.message.LeaveGroupResponseData;
+import org.apache.kafka.common.message.LeaveGroupResponseData.MemberResponse;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.LeaveGroupResponse;
 
 /** Removes members from a group with the classic protocol. */
@@ -24,6 +27,20 @@ public record LeaveGroup(Broker broker) implements Handler<LeaveGroupRequestData
                         .setGroupId(request.groupId())
                         .setMembers(List.of(new MemberIdentity().setMemberId(request.memberId())));
         call.answer(groups.write(request.groupId(), KafkaMembers.leave(GroupRequests.caller(call), all))
-                .thenApply(done -> new LeaveGroupResponse(done, call.version()).data()));
+                .thenApply(done -> new LeaveGroupResponse(perMember(all, done), call.version()).data()));
+    }
+
+    /** As in Kafka, a group that does not exist is reported for each member. */
+    private static LeaveGroupResponseData perMember(LeaveGroupRequestData request, LeaveGroupResponseData response) {
+        if (response.errorCode() != Errors.UNKNOWN_MEMBER_ID.code()) {
+            return response;
+        }
+        return new LeaveGroupResponseData()
+                .setMembers(request.members().stream()
+                        .map(member -> new MemberResponse()
+                                .setMemberId(member.memberId())
+                                .setGroupInstanceId(member.groupInstanceId())
+                                .setErrorCode(response.errorCode()))
+                        .toList());
     }
 }

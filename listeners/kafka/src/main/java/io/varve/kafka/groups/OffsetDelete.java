@@ -6,6 +6,8 @@ import io.varve.group.GroupCoordinator;
 import io.varve.group.machine.KafkaOffsets;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Handler;
+import io.varve.metadata.image.TopicImage;
+import java.util.Optional;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestTopic;
 import org.apache.kafka.common.protocol.Errors;
@@ -22,7 +24,20 @@ public record OffsetDelete(Broker broker) implements Handler<OffsetDeleteRequest
         OffsetDeleteResponse.Builder answer = new OffsetDeleteResponse.Builder();
         for (OffsetDeleteRequestTopic topic : request.topics()) {
             if (broker.groups().mayChangeOffsets(call.caller(), topic.name())) {
-                wanted.topics().add(topic.duplicate());
+                Optional<TopicImage> known = broker.image().get().topic(topic.name());
+                OffsetDeleteRequestTopic existing = new OffsetDeleteRequestTopic().setName(topic.name());
+                for (var partition : topic.partitions()) {
+                    if (known.flatMap(found -> found.partition(partition.partitionIndex()))
+                            .isPresent()) {
+                        existing.partitions().add(partition);
+                    } else {
+                        answer.addPartition(
+                                topic.name(), partition.partitionIndex(), Errors.UNKNOWN_TOPIC_OR_PARTITION);
+                    }
+                }
+                if (!existing.partitions().isEmpty()) {
+                    wanted.topics().add(existing);
+                }
             } else {
                 answer.addPartitions(
                         topic.name(),

@@ -36,7 +36,7 @@ public record ListOffsets(PartitionQueries queries) implements Handler<ListOffse
                 ListOffsetsPartitionResponse result =
                         new ListOffsetsPartitionResponse().setPartitionIndex(asked.partitionIndex());
                 results.partitions().add(result);
-                if (asked.timestamp() < ListOffsetsRequest.EARLIEST_PENDING_UPLOAD_TIMESTAMP) {
+                if (asked.timestamp() < lowestTimestamp(call.version())) {
                     result.setErrorCode(Errors.UNSUPPORTED_VERSION.code());
                 } else {
                     parts.add(find(call, topic.name(), asked, isolation)
@@ -47,6 +47,17 @@ public record ListOffsets(PartitionQueries queries) implements Handler<ListOffse
             });
         });
         call.answer(Futures.all(parts).thenApply(done -> response));
+    }
+
+    /** Negative timestamps name positions, and later versions have added more of them. */
+    private static long lowestTimestamp(short version) {
+        return switch (version) {
+            case 1, 2, 3, 4, 5, 6 -> ListOffsetsRequest.EARLIEST_TIMESTAMP;
+            case 7 -> ListOffsetsRequest.MAX_TIMESTAMP;
+            case 8 -> ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP;
+            case 9, 10 -> ListOffsetsRequest.LATEST_TIERED_TIMESTAMP;
+            default -> ListOffsetsRequest.EARLIEST_PENDING_UPLOAD_TIMESTAMP;
+        };
     }
 
     private CompletableFuture<OffsetAnswer.Found> find(

@@ -6,6 +6,7 @@ import io.varve.broker.error.Futures;
 import io.varve.kafka.wire.Apis;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
+import io.varve.kafka.wire.DuplicateNames;
 import io.varve.metadata.access.ScramMechanism;
 import io.varve.metadata.access.SecretBytes;
 import io.varve.metadata.access.UserImage;
@@ -48,9 +49,20 @@ public record UserScramCredentials(Broker broker) {
                         .filter(user -> !user.verifiers().isEmpty())
                         .map(UserImage::name)
                         .toList()
-                : request.users().stream().map(user -> user.name()).distinct().toList();
+                : request.users().stream().map(user -> user.name()).toList();
+        Set<String> twice = DuplicateNames.of(names.stream());
         call.answer(new DescribeUserScramCredentialsResponseData()
-                .setResults(names.stream().map(name -> credentials(users, name)).toList()));
+                .setResults(names.stream()
+                        .distinct()
+                        .map(name -> twice.contains(name) ? namedTwice(name) : credentials(users, name))
+                        .toList()));
+    }
+
+    private static DescribeUserScramCredentialsResult namedTwice(String name) {
+        return new DescribeUserScramCredentialsResult()
+                .setUser(name)
+                .setErrorCode(Errors.DUPLICATE_RESOURCE.code())
+                .setErrorMessage("user " + name + " is named twice");
     }
 
     private static DescribeUserScramCredentialsResult credentials(Map<String, UserImage> users, String name) {
@@ -119,6 +131,9 @@ public record UserScramCredentials(Broker broker) {
     /** Derives the stored key and the server key from the salted password that the client sent, which is not kept. */
     private static Verifier verifier(ScramCredentialUpsertion one) {
         ScramMechanism mechanism = mechanism(one.mechanism());
+        if (one.saltedPassword().length == 0) {
+            throw Errors.UNACCEPTABLE_CREDENTIAL.exception("the salted password of user " + one.name() + " is empty");
+        }
         PasswordKeys keys = PasswordKeys.ofSalted(mechanism.digest(), one.saltedPassword());
         return new Verifier(
                 mechanism,

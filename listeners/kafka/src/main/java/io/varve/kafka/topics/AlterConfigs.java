@@ -9,6 +9,7 @@ import io.varve.broker.error.Futures;
 import io.varve.kafka.wire.Apis;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
+import io.varve.kafka.wire.DuplicateNames;
 import io.varve.metadata.controller.TopicRequests;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.TopicImage;

@@ -5,6 +5,7 @@ import io.varve.broker.Broker;
 import io.varve.broker.error.BrokerException;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
+import io.varve.kafka.wire.DuplicateNames;
 import io.varve.kafka.wire.Handler;
 import io.varve.kafka.wire.Ids;
 import io.varve.metadata.image.MetadataImage;

@@ -7,10 +7,12 @@ import io.varve.transport.FrameConnection;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsResponseData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.DeleteShareGroupOffsetsResponseData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.ShareAcknowledgeResponseData;
 import org.apache.kafka.common.message.ShareFetchResponseData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -92,6 +94,10 @@ public final class Call {
         // Kafka's classes leave the message out of these responses, or replace it with the code's general one.
         String message = Errors.forException(why) == Errors.UNKNOWN_SERVER_ERROR ? null : why.getMessage();
         if (response instanceof ShareFetchResponseData data) {
+            data.setErrorMessage(message);
+        } else if (response instanceof ConsumerGroupHeartbeatResponseData data) {
+            data.setErrorMessage(message);
+        } else if (response instanceof ShareGroupHeartbeatResponseData data) {
             data.setErrorMessage(message);
         } else if (response instanceof ShareAcknowledgeResponseData data) {
             data.setErrorMessage(message);
