@@ -110,8 +110,21 @@ public final class TopicAdmin {
                                     .map(error -> notCreated(spec.name(), error)),
                             valid -> context.controllerFor(caller).createTopics(valid, validateOnly),
                             result -> created(result, validateOnly))
+                    .thenApply(results -> IntStream.range(0, specs.size())
+                            .mapToObj(i -> withWarning(results.get(i), specs.get(i)))
+                            .toList())
                     .thenCompose(results -> context.whenApplied().thenApply(applied -> results));
         });
+    }
+
+    /** Logs the warning too, because Kafka's clients do not show it. */
+    private static CreateTopicResult withWarning(CreateTopicResult result, NewTopicSpec spec) {
+        Optional<String> warning =
+                MinIsrWarning.ofNewTopic("topic " + spec.name(), result.getReplicationFactor(), spec.configs());
+        if (warning.isPresent() && !result.getTopicId().isEmpty()) {
+            LOG.warn("{}", warning.get());
+        }
+        return warning.map(text -> result.toBuilder().setWarning(text).build()).orElse(result);
     }
 
     /** Submits the items that this node does not refuse, and returns one result for every item, in order. */

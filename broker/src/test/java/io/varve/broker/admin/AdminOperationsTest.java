@@ -67,6 +67,22 @@ class AdminOperationsTest {
     }
 
     @Test
+    void shouldWarnOnlyOfANewTopicThatNeedsBothOfItsTwoReplicasByDefault() {
+        var request = CreateTopicsRequest.newBuilder()
+                .addTopics(topic("default").toBuilder().setReplicationFactor(2))
+                .addTopics(topic("chosen").toBuilder().setReplicationFactor(2).putConfigs("min.insync.replicas", "2"))
+                .addTopics(topic("three").toBuilder().setReplicationFactor(3))
+                .build();
+
+        assertThat(admin.topics().createTopics(Caller.cluster(), request).join().getResultsList())
+                .filteredOn(result -> !result.getWarning().isEmpty())
+                .singleElement()
+                .satisfies(result -> assertThat(result.getWarning())
+                        .startsWith("topic default has 2 replicas")
+                        .contains("min.insync.replicas=1"));
+    }
+
+    @Test
     void shouldFailAnOperationWhenItsCallersTimeIsUp() {
         node.commandGate = new CompletableFuture<>();
         var batch = admin.topics().createEach(app.during("CreateTopics", "", Duration.ofMillis(10)), false);

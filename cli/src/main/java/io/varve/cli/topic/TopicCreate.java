@@ -100,6 +100,9 @@ final class TopicCreate extends ReportCommand {
                         existed ? "-" : result.getReplicationFactor(),
                         status);
             }
+            if (!result.getWarning().isEmpty()) {
+                console().note(result.getWarning());
+            }
         }
         return finish(failures, answer, table.render());
     }

@@ -263,6 +263,7 @@ final class NodeInspector implements LocalNodeState {
                             case OFFLINE -> NodeDiskStatus.NODE_DISK_STATUS_OFFLINE;
                         })
                 .setFreeBytes(usage.freeBytes())
+                .setTotalBytes(disk.totalBytes())
                 .setSoftWatermarkBytes(disk.watermarks().softFreeBytes())
                 .setHardWatermarkBytes(disk.watermarks().hardFreeBytes())
                 .setMessage(usage.message())

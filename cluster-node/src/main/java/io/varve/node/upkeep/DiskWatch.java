@@ -37,6 +37,8 @@ public final class DiskWatch implements AppendGate {
     private final NodeHealth health;
     private final Consumer<Optional<DiskShortage>> onFull;
     private volatile Measurement now; // volatile: written by the timer, read on every append and by metrics
+    private final Path directory;
+    private volatile long totalBytes; // volatile: written by the timer, read by requests
     private long reservedBytes; // guarded by this
     private long reserveBytes; // guarded by this; the most that was free since the disk became full, up to the hard
     // watermark
@@ -62,6 +64,7 @@ public final class DiskWatch implements AppendGate {
     public DiskWatch(
             DiskConfig config, int nodeId, Path directory, NodeHealth health, Consumer<Optional<DiskShortage>> onFull) {
         this.config = config;
+        this.directory = directory;
         this.subject = "node %d: the disk of %s".formatted(nodeId, directory);
         this.health = health;
         this.onFull = onFull;
@@ -130,6 +133,16 @@ public final class DiskWatch implements AppendGate {
 
     public DiskConfig watermarks() {
         return config;
+    }
+
+    /** Returns the size of the disk, or 0 if it is unknown. */
+    public long totalBytes() {
+        return totalBytes;
+    }
+
+    /** Reads the size of the disk, which can grow. It blocks while the disk hangs. */
+    void measureSize() {
+        totalBytes = directory.toFile().getTotalSpace();
     }
 
     /** Takes a new measurement. */

@@ -48,6 +48,7 @@ public record Upkeep(
     /** Measures free space now. */
     public void checkDisk() throws LogException {
         disk.update(directory.freeBytes());
+        disk.measureSize();
     }
 
     /** Applies retention more often than usual, so that writes resume soon after an operator has lowered it. Leaders do so for their full followers too. */

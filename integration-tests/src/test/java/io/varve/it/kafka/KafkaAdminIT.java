@@ -140,7 +140,8 @@ class KafkaAdminIT {
                 of(get(admin.describeLogDirs(List.of(1)).allDescriptions()), 1).values();
         assertThat(directories).hasSize(1).allSatisfy(directory -> {
             assertThat(of(directory.replicaInfos(), partition).size()).isPositive();
-            assertThat(directory.usableBytes()).isPresent();
+            assertThat(directory.usableBytes().orElseThrow())
+                    .isBetween(1L, directory.totalBytes().orElseThrow());
         });
     }
 

@@ -76,6 +76,22 @@ class AdminRequestsTest {
     }
 
     @Test
+    void shouldReturnTheConfigsThatAValidatedTopicWouldHave() throws Exception {
+        var topics = List.of(new NewTopic("validated", 1, (short) 1).configs(Map.of("retention.ms", "1d")));
+
+        var validated = get(admin.createTopics(topics, new CreateTopicsOptions().validateOnly(true))
+                .config("validated"));
+        get(admin.createTopics(topics).all());
+
+        assertThat(validated.get("retention.ms").value()).isEqualTo("86400000");
+        assertThat(configs(new ConfigResource(ConfigResource.Type.TOPIC, "validated"))
+                        .entries())
+                .allSatisfy(stored -> assertThat(validated.get(stored.name()))
+                        .returns(stored.value(), ConfigEntry::value)
+                        .returns(stored.source(), ConfigEntry::source));
+    }
+
+    @Test
     void shouldShowAndChangeConfigs() throws Exception {
         create("settings");
         ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, "settings");

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.image;
 
+import io.varve.metadata.topic.TieringConfigs;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
@@ -71,5 +73,14 @@ public record ClusterConfigs(EntityConfigs entities) {
     /** Returns the id under which this cluster writes backups (O22), or an empty string if it has none yet. */
     public String backupWriter() {
         return entities.of(EntityType.CLUSTER, BACKUP_ENTITY).getOrDefault(BACKUP_WRITER, "");
+    }
+
+    /** Returns the configs that a new topic of a user gets. With the backup, it is tiered unless it opts out. */
+    public SortedMap<String, String> withBackup(Map<String, String> configs) {
+        var all = new TreeMap<>(configs);
+        if (isBackupEnabled()) {
+            all.putIfAbsent(TieringConfigs.ENABLE, "true");
+        }
+        return all;
     }
 }

@@ -54,11 +54,7 @@ final class TieringCommands {
     /** O21: returns a topic's configs with tiering enabled, if the cluster is backed up and they leave it open. */
     static SortedMap<String, String> withBackup(
             MetadataImage image, boolean isInternal, SortedMap<String, String> configs) {
-        var all = new TreeMap<>(configs);
-        if (!isInternal && ClusterConfigs.of(image).isBackupEnabled()) {
-            all.putIfAbsent(TieringConfigs.ENABLE, "true");
-        }
-        return all;
+        return isInternal ? new TreeMap<>(configs) : ClusterConfigs.of(image).withBackup(configs);
     }
 
     /** O21: checks a change of the cluster's configs, and tiers the topics if it enables the backup. A refusal changes nothing. */

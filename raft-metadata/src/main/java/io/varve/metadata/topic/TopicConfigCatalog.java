@@ -414,8 +414,12 @@ public final class TopicConfigCatalog {
 
     /** Returns the value that applies to this topic if it does not set the config. */
     public static String defaultValue(TopicImage topic, String name) {
+        return defaultValue(name.equals(MIN_INSYNC_REPLICAS) ? topic.replicationFactor() : 0, name);
+    }
+
+    public static String defaultValue(int replicationFactor, String name) {
         return switch (name) {
-            case MIN_INSYNC_REPLICAS -> Integer.toString(defaultMinIsr(topic.replicationFactor()));
+            case MIN_INSYNC_REPLICAS -> Integer.toString(defaultMinIsr(replicationFactor));
             default -> {
                 var key = ACCEPTED.get(name);
                 if (key == null) {

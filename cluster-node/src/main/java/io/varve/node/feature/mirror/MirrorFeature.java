@@ -30,6 +30,7 @@ import io.varve.proto.internal.v1.MirrorTaskServiceGrpc;
 import io.varve.proto.internal.v1.MirrorVerifyServiceGrpc;
 import io.varve.proto.v1.DescribeMirrorsRequest;
 import io.varve.proto.v1.MirrorServiceGrpc;
+import io.varve.proto.v1.NewTopic;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -89,6 +90,7 @@ public final class MirrorFeature implements Feature {
                 node.router().peers(),
                 node::image,
                 () -> BatchLimit.smallest(node.image(), broker.node()).bytes(),
+                () -> broker.admin().topics().withDefaults(NewTopic.getDefaultInstance()),
                 node.config().storage().directory().toFile()::getUsableSpace,
                 broker.state());
         var verify =

@@ -6,6 +6,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.state.ClusterState;
+import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.LinkSpec;
 import io.varve.metadata.image.MetadataImage;
@@ -56,6 +57,7 @@ public final class LinkCheck {
     private final PeerCalls peers;
     private final Supplier<MetadataImage> image;
     private final IntSupplier maxBatchBytes;
+    private final Supplier<NewTopicSpec> topicDefaults;
     private final LongSupplier freeBytes;
     private final ClusterState state;
     private final ThreadFactory threads = new DefaultThreadFactory("mirror-check", true);
@@ -68,9 +70,11 @@ public final class LinkCheck {
             PeerCalls peers,
             Supplier<MetadataImage> image,
             IntSupplier maxBatchBytes,
+            Supplier<NewTopicSpec> topicDefaults,
             LongSupplier freeBytes,
             ClusterState state) {
         this.state = state;
+        this.topicDefaults = topicDefaults;
         this.sources = sources;
         this.peers = peers;
         this.image = image;
@@ -104,7 +108,7 @@ public final class LinkCheck {
                     .setSourceClusterId(metadata.value().clusterId())
                     .build();
             return new SourceSurvey(source, metadata.value(), local, name, spec, maxBatchBytes.getAsInt())
-                    .run(probeFromAllNodes(local, probe));
+                    .run(probeFromAllNodes(local, probe), topicDefaults.get());
         });
     }
 

@@ -2,6 +2,7 @@
 package io.varve.mirror.check;
 
 import io.varve.broker.error.BrokerException;
+import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.image.ClusterConfigCatalog;
 import io.varve.metadata.image.ClusterConfigs;
@@ -67,8 +68,12 @@ final class SourceSurvey {
         this.topicSurvey = new TopicSurvey(source, local, link, spec, problems, warnings);
     }
 
-    /** @param probes by node */
-    CheckMirrorResponse run(Map<Integer, CompletableFuture<ProbeMirrorSourceResponse>> probes) {
+    /**
+     * @param probes by node
+     * @param topicDefaults what this node gives a new topic
+     */
+    CheckMirrorResponse run(
+            Map<Integer, CompletableFuture<ProbeMirrorSourceResponse>> probes, NewTopicSpec topicDefaults) {
         var response = CheckMirrorResponse.newBuilder().setSourceClusterId(metadata.clusterId());
         metadata.brokers().forEach(broker -> response.addBrokers(broker.address()));
         List<ProbeMirrorSourceResponse> nodes = collect(probes);
@@ -83,6 +88,7 @@ final class SourceSurvey {
             if (fits("TOO_MANY_PARTITIONS", partitions, "partitions", MirrorLink.MAX_PARTITIONS, "--topics")
                     && reachesAll) {
                 topicSurvey.examine(topics, maxBatchBytes);
+                topicSurvey.checkReplicas(topics, topicDefaults);
                 response.addAllGroups(groups());
                 checkDisks(topics, nodes, probes.size());
                 checkSendBuffers(nodes.stream()

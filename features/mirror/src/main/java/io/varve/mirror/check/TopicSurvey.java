@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mirror.check;
 
+import io.varve.broker.admin.MinIsrWarning;
+import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.image.LinkSpec;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MirrorLink;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.image.TopicMode;
+import io.varve.metadata.topic.MirrorConfigs;
 import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.metadata.topic.TopicLimits;
 import io.varve.metadata.topic.TopicNames;
 import io.varve.mirror.api.Answer;
 import io.varve.mirror.api.Findings;
@@ -177,6 +181,17 @@ final class TopicSurvey {
         }
         checkTransactions(
                 topics.stream().flatMap(topic -> topic.partitions().stream()).toList());
+    }
+
+    /** A mirror topic gets this cluster's default replication factor, whatever the source's is. */
+    void checkReplicas(List<Topic> topics, NewTopicSpec defaults) {
+        int replicas = defaults.replicationFactor() > 0
+                ? defaults.replicationFactor()
+                : TopicLimits.defaultReplicationFactor(local.brokers().size());
+        if (topics.stream().anyMatch(topic -> local.topic(topic.name()).isEmpty())) {
+            MinIsrWarning.ofNewTopic("each new mirror topic", replicas, MirrorConfigs.merge(defaults.configs(), spec))
+                    .ifPresent(message -> warnings.add("TWO_REPLICAS", "", message, ""));
+        }
     }
 
     private void checkConfigs(String name, SourceConfigs configs, int maxBatchBytes) {

@@ -8,6 +8,7 @@ import io.varve.broker.fixture.TestImage;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.state.BackupKey;
 import io.varve.broker.state.ClusterState;
+import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.image.LinkSpec.Selection;
 import io.varve.metadata.image.MetadataRecord.TopicModeRecord;
 import io.varve.metadata.image.TopicMode;
@@ -69,6 +70,8 @@ class LinkCheckTest {
     private volatile long roundTripMillis;
     private MockBroker broker;
 
+    private NewTopicSpec topicDefaults = NewTopicSpec.of("", 1, 3, Map.of());
+
     @BeforeEach
     void start() throws IOException {
         broker = new MockBroker();
@@ -93,6 +96,7 @@ class LinkCheckTest {
                             new Peers(node),
                             image,
                             () -> 1 << 20,
+                            () -> topicDefaults,
                             () -> 10 * GIB,
                             new ClusterState(() -> "", () -> 0, BackupKey.NONE)));
         }
@@ -281,6 +285,19 @@ class LinkCheckTest {
                         "ACLS_NOT_ENFORCED",
                         "FENCE_MAY_BLOCK_READS");
         assertThat(response.getWarnings(3).getMessage()).contains("producer 77", "orders:0 from offset 4");
+    }
+
+    @Test
+    void shouldWarnIfMirrorTopicsWouldNeedBothOfTwoReplicas() throws Exception {
+        topicDefaults = NewTopicSpec.of("", 1, 2, Map.of());
+        assertThat(check().getWarningsList())
+                .extracting(MirrorFinding::getReason)
+                .contains("TWO_REPLICAS");
+
+        topicDefaults = NewTopicSpec.of("", 1, 2, Map.of("min.insync.replicas", "1"));
+        assertThat(check().getWarningsList())
+                .extracting(MirrorFinding::getReason)
+                .doesNotContain("TWO_REPLICAS");
     }
 
     @Test

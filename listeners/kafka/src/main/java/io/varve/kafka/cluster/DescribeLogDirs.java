@@ -14,6 +14,7 @@ import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDi
 import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsResult;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsTopic;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.DescribeLogDirsResponse;
 
 /** Describes this node's data directory and the replicas in it. */
 public record DescribeLogDirs(Broker broker) implements Handler<DescribeLogDirsRequestData> {
@@ -25,7 +26,11 @@ public record DescribeLogDirs(Broker broker) implements Handler<DescribeLogDirsR
                 .cluster()
                 .logDirectory(call.caller(), topic -> wanted == null || wanted.find(topic) != null);
         NodeDisk disk = directory.disk();
-        var result = new DescribeLogDirsResult().setLogDir(disk.getDirectory()).setUsableBytes(disk.getFreeBytes());
+        var result = new DescribeLogDirsResult()
+                .setLogDir(disk.getDirectory())
+                .setUsableBytes(disk.getFreeBytes())
+                .setTotalBytes(
+                        disk.getTotalBytes() > 0 ? disk.getTotalBytes() : DescribeLogDirsResponse.UNKNOWN_VOLUME_BYTES);
         if (disk.getStatus() == NodeDiskStatus.NODE_DISK_STATUS_OFFLINE) {
             result.setErrorCode(Errors.KAFKA_STORAGE_ERROR.code());
         } else {

@@ -5,15 +5,19 @@ import io.varve.broker.Broker;
 import io.varve.broker.error.BrokerException;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
+import io.varve.kafka.wire.DuplicateNames;
 import io.varve.kafka.wire.Handler;
 import io.varve.kafka.wire.Ids;
+import io.varve.metadata.image.ClusterConfigs;
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.CreateTopicResult;
 import io.varve.proto.v1.NewTopic;
 import io.varve.proto.v1.ReplicaAssignment;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import org.apache.kafka.common.errors.ApiException;
@@ -39,19 +43,21 @@ public record CreateTopics(Broker broker) implements Handler<CreateTopicsRequest
         Set<String> twice = DuplicateNames.of(request.topics().stream().map(CreatableTopic::name));
         twice.forEach(name ->
                 answer.topics().add(refused(name, Errors.INVALID_REQUEST, "topic " + name + " is named twice")));
+        Map<String, NewTopic> submitted = new HashMap<>();
         for (CreatableTopic topic : request.topics()) {
             if (twice.contains(topic.name())) {
                 continue;
             }
             try {
-                batch.forTopic(topic.name()).accept(translate(topic));
+                batch.forTopic(topic.name()).accept(submitted.computeIfAbsent(topic.name(), name -> translate(topic)));
             } catch (ApiException | BrokerException e) {
                 ApiError error = ApiError.fromThrowable(Codes.toKafka(e));
                 answer.topics().add(refused(topic.name(), error.error(), error.message()));
             }
         }
         call.answer(batch.submit().thenApply(results -> {
-            results.forEach(result -> answer.topics().add(result(result)));
+            results.forEach(result ->
+                    answer.topics().add(result(result, Objects.requireNonNull(submitted.get(result.getName())))));
             return answer;
         }));
     }
@@ -104,28 +110,27 @@ public record CreateTopics(Broker broker) implements Handler<CreateTopicsRequest
                 .toList();
     }
 
-    private CreatableTopicResult result(CreateTopicResult result) {
+    private CreatableTopicResult result(CreateTopicResult result, NewTopic wanted) {
         if (result.hasError()) {
             return refused(result.getName(), Codes.of(result.getError()), Codes.describe(result.getError()));
         }
         CreatableTopicResult answer = new CreatableTopicResult()
                 .setName(result.getName())
-                .setErrorMessage(null)
+                .setErrorMessage(result.getWarning().isEmpty() ? null : result.getWarning())
                 .setNumPartitions(result.getPartitions())
                 .setReplicationFactor((short) result.getReplicationFactor());
         if (!result.getTopicId().isEmpty()) { // A dry run has no id.
             answer.setTopicId(Ids.kafka(Uuids.fromBytes(result.getTopicId())));
-            broker.image()
-                    .get()
-                    .topic(result.getName())
-                    .ifPresent(topic -> TopicConfigValues.of(topic)
-                            .forEach(config -> answer.configs()
-                                    .add(new CreatableTopicConfigs()
-                                            .setName(config.name())
-                                            .setValue(config.value())
-                                            .setReadOnly(config.readOnly())
-                                            .setConfigSource(config.source().id()))));
         }
+        Map<String, String> configs = ClusterConfigs.of(broker.image().get())
+                .withBackup(broker.admin().topics().withDefaults(wanted).configs());
+        TopicConfigValues.of(configs, result.getReplicationFactor())
+                .forEach(config -> answer.configs()
+                        .add(new CreatableTopicConfigs()
+                                .setName(config.name())
+                                .setValue(config.value())
+                                .setReadOnly(config.readOnly())
+                                .setConfigSource(config.source().id())));
         return answer;
     }
 

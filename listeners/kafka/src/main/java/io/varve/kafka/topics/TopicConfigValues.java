@@ -8,6 +8,7 @@ import io.varve.metadata.topic.TopicConfigKey.OneOf;
 import io.varve.metadata.topic.TopicConfigKey.Ratio;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
@@ -42,14 +43,15 @@ final class TopicConfigValues {
     private TopicConfigValues() {}
 
     static List<Value> of(TopicImage topic) {
+        return of(topic.configs(), topic.replicationFactor());
+    }
+
+    /** @param configs those that are set */
+    static List<Value> of(Map<String, String> configs, int replicationFactor) {
         List<Value> values = new ArrayList<>();
         TopicConfigCatalog.accepted()
                 .values()
-                .forEach(key -> values.add(
-                        key.name().equals(TopicConfigCatalog.UNCLEAN_RECOVERY)
-                                ? uncleanElection(
-                                        topic) // One name only, so that writing back what was read changes it once.
-                                : value(topic, key)));
+                .forEach(key -> values.add(renamed(value(configs, replicationFactor, key))));
         values.add(new Value(
                 ConfigDialect.TIMESTAMP_DIFFERENCE,
                 ConfigDialect.UNLIMITED,
@@ -61,31 +63,32 @@ final class TopicConfigValues {
         return values;
     }
 
-    private static Value value(TopicImage topic, TopicConfigKey key) {
+    private static Value value(Map<String, String> configs, int replicationFactor, TopicConfigKey key) {
+        String defaultValue = TopicConfigCatalog.defaultValue(replicationFactor, key.name());
         return new Value(
                 key.name(),
-                TopicConfigCatalog.value(topic, key.name()),
-                TopicConfigCatalog.defaultValue(topic, key.name()),
-                source(topic, key.name()),
+                configs.getOrDefault(key.name(), defaultValue),
+                defaultValue,
+                configs.containsKey(key.name()) ? ConfigSource.TOPIC_CONFIG : ConfigSource.DEFAULT_CONFIG,
                 type(key),
                 key.fixedAtCreation(),
                 key.meaning());
     }
 
-    private static Value uncleanElection(TopicImage topic) {
+    /** The unclean recovery has only Kafka's name, so that writing back what was read changes it once. */
+    private static Value renamed(Value stored) {
         String storedName = TopicConfigCatalog.UNCLEAN_RECOVERY;
+        if (!stored.name().equals(storedName)) {
+            return stored;
+        }
         return new Value(
                 ConfigDialect.UNCLEAN_ELECTION,
-                ConfigDialect.unclean(TopicConfigCatalog.value(topic, storedName)),
-                ConfigDialect.unclean(TopicConfigCatalog.defaultValue(topic, storedName)),
-                source(topic, storedName),
+                ConfigDialect.unclean(stored.value()),
+                ConfigDialect.unclean(stored.defaultValue()),
+                stored.source(),
                 ConfigType.BOOLEAN,
                 false,
                 "Kafka's name for " + storedName + ": false is manual, true is " + TopicConfigCatalog.BALANCED + ".");
-    }
-
-    private static ConfigSource source(TopicImage topic, String name) {
-        return topic.configs().containsKey(name) ? ConfigSource.TOPIC_CONFIG : ConfigSource.DEFAULT_CONFIG;
     }
 
     static ConfigType type(TopicConfigKey key) {
