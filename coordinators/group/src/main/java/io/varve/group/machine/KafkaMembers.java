@@ -40,9 +40,7 @@ public final class KafkaMembers {
                     groups.admission().joined(request.groupId(), bytes);
                     return result;
                 },
-                error -> answer.complete(new JoinGroupResponseData()
-                        .setMemberId(request.memberId())
-                        .setErrorCode(error.code())));
+                error -> answer.complete(new JoinGroupResponseData().setErrorCode(error.code())));
     }
 
     /** The answer comes when the leader has sent its own. */

@@ -7,7 +7,6 @@ import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Handler;
 import io.varve.kafka.wire.ShareRequestParser;
 import io.varve.kafka.wire.StoredRecords;
-import io.varve.queue.core.Grant;
 import io.varve.queue.core.QueueCore.Departure;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -107,7 +106,8 @@ public record ShareFetch(ShareSessions sessions, LeaderHints hints) implements H
                     Response response = new Response(sessions.lockMillis(key), count + listed.size());
                     listed.forEach(response::of);
                     results.forEach(response::addAcknowledged);
-                    records.forEach(acquired -> response.addRecords(session, acquired));
+                    records.forEach(acquired -> response.addRecords(
+                            session, acquired, request.shareAcquireMode() == RECORD_LIMIT ? 0 : request.batchSize()));
                     if (isFetching) {
                         session.failures().forEach(response::addFailure);
                     }
@@ -157,7 +157,7 @@ public record ShareFetch(ShareSessions sessions, LeaderHints hints) implements H
         }
 
         /** Adds whole batches as they are stored (Q10). The client skips the records outside the acquired ranges. */
-        void addRecords(ShareSession session, AcquiredRecords acquired) {
+        void addRecords(ShareSession session, AcquiredRecords acquired, int batchSize) {
             SharePartition partition = new SharePartition(acquired.topicId(), acquired.partition());
             int bytes = acquired.sizeBytes();
             if (session.isClosed()) { // The locks have ended.
@@ -170,13 +170,7 @@ public record ShareFetch(ShareSessions sessions, LeaderHints hints) implements H
                             List.of(acquired.batches()),
                             bytes,
                             isComplete -> session.queue().flushed(isComplete ? bytes : 0)));
-            for (Grant.Range range : acquired.ranges()) {
-                to.acquiredRecords()
-                        .add(new ShareFetchResponseData.AcquiredRecords()
-                                .setFirstOffset(range.firstOffset())
-                                .setLastOffset(range.lastOffset())
-                                .setDeliveryCount((short) Math.min(range.deliveryCount(), Short.MAX_VALUE)));
-            }
+            to.acquiredRecords().addAll(AcquiredRanges.of(acquired, batchSize));
         }
 
         /** Runs on the event loop of the request's connection, which can close before the session does. The locks then expire. */

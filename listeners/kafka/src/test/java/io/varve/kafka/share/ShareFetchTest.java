@@ -119,6 +119,15 @@ class ShareFetchTest {
     }
 
     @Test
+    void shouldDivideTheAcquiredRecordsBetweenBatchesAtTheRequestedSize() throws IOException {
+        produce(1);
+        produce(2);
+        produce(4);
+
+        assertThat(first.take(first.fetch(0).setBatchSize(3))).containsExactly("0..4#1", "5..7#1", "8..11#1");
+    }
+
+    @Test
     void shouldExceedMaxRecordsOnlyToFinishABatch() throws IOException {
         produce(5);
 
