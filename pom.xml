@@ -42,6 +42,7 @@
     <module>dev/simulation</module>
     <module>dev/benchmarks</module>
     <module>dev/tools</module>
+    <module>dev/kafka-suites</module>
     <module>cli</module>
     <module>distribution</module>
     <module>client-shaded</module>

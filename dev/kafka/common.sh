@@ -3,15 +3,15 @@
 home=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 failed=0
 
-jars() { # NAME GROUP:ARTIFACT:VERSION...: says where they and all that they need are, fetched once
-  local target=$home/integration-tests/target/$1 group artifact version
+jars() { # NAME GROUP:ARTIFACT:VERSION[:CLASSIFIER]...: says where they and all that they need are, fetched once
+  local target=$home/integration-tests/target/$1 group artifact version classifier
   shift
   if [ ! -e "$target/complete" ]; then
     mkdir -p "$target"
     {
       echo '<project><modelVersion>4.0.0</modelVersion><groupId>none</groupId><artifactId>none</artifactId><version>1</version><dependencies>'
-      printf '%s\n' "$@" | while IFS=: read -r group artifact version; do
-        echo "<dependency><groupId>$group</groupId><artifactId>$artifact</artifactId><version>$version</version></dependency>"
+      printf '%s\n' "$@" | while IFS=: read -r group artifact version classifier; do
+        echo "<dependency><groupId>$group</groupId><artifactId>$artifact</artifactId><version>$version</version><classifier>$classifier</classifier></dependency>"
       done
       echo '</dependencies></project>'
     } > "$target/pom.xml"
