@@ -136,6 +136,12 @@ public final class ConfigAdmin {
         return context.onCallThread(caller, request -> KafkaThrottles.submit(context, caller, request, alter));
     }
 
+    /** Applies the caller's changes of Kafka's replication throttles since this image to the reassignments in progress. */
+    public CompletableFuture<?> followKafkaThrottles(Caller caller, MetadataImage before) {
+        return context.whenApplied()
+                .thenComposeAsync(applied -> KafkaThrottles.follow(context, caller, before), context.calls());
+    }
+
     /** Needs no permission. */
     public ListConfigKeysResponse listConfigKeys(Caller caller, ListConfigKeysRequest request) {
         return ListConfigKeysResponse.newBuilder()

@@ -4,6 +4,8 @@ package io.varve.broker.admin;
 import io.varve.broker.error.Futures;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.command.CommandBody.AlterEntityConfigs;
+import io.varve.metadata.command.CommandBody.MoveKind;
+import io.varve.metadata.command.CommandBody.PartitionToMove;
 import io.varve.metadata.image.ClusterConfigCatalog;
 import io.varve.metadata.image.ClusterConfigs;
 import io.varve.metadata.image.EntityType;
@@ -16,6 +18,7 @@ import io.varve.metadata.topic.TopicConfigKey;
 import io.varve.proto.v1.AlterReassignmentsRequest;
 import io.varve.proto.v1.AlterReassignmentsResponse;
 import io.varve.proto.v1.PartitionReassignment;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +26,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/** Gives reassignments the throttle that Kafka's replication configs describe when they are submitted. <i>Confined to one request.</i> */
+/** Gives reassignments the throttle that Kafka's replication configs describe. <i>Confined to one request.</i> */
 final class KafkaThrottles {
 
     private static final long UNLIMITED = Long.MAX_VALUE;
@@ -55,6 +58,29 @@ final class KafkaThrottles {
                 });
     }
 
+    /** Gives the reassignments in progress the rate that the configs describe now, unless theirs differs from what they described before. */
+    static CompletableFuture<?> follow(AdminContext context, Caller caller, MetadataImage before) {
+        MetadataImage now = context.image().get();
+        var former = new KafkaThrottles(before);
+        var current = new KafkaThrottles(now);
+        List<PartitionToMove> changes = new ArrayList<>();
+        for (TopicImage topic : now.featureLevel() < FeatureRange.LIVE_THROTTLES
+                ? List.<TopicImage>of()
+                : now.topics().all()) {
+            for (PartitionImage p : topic.partitions()) {
+                p.move().ifPresent(move -> {
+                    long old = former.rate(before.topic(topic.id()).orElse(topic), p, move.to());
+                    long rate = current.rate(topic, p, move.to());
+                    if (rate != old && move.bytesPerSecond() == old) {
+                        changes.add(
+                                new PartitionToMove(topic.id(), p.partition(), List.of(), rate, MoveKind.THROTTLE, 0));
+                    }
+                });
+            }
+        }
+        return Reassignments.submitInParts(context.controllerFor(caller), changes);
+    }
+
     /** Kafka's tool has just set the throttles through other nodes. Once this node has applied an empty change, its image has them. */
     private static CompletableFuture<Void> caughtUp(AdminContext context, Caller caller) {
         return context.image().get().featureLevel() < FeatureRange.ENTITY_CONFIGS
@@ -66,11 +92,10 @@ final class KafkaThrottles {
     private Map<Long, AlterReassignmentsRequest.Builder> byRate(AlterReassignmentsRequest request) {
         Map<Long, AlterReassignmentsRequest.Builder> parts = new TreeMap<>();
         for (PartitionReassignment one : request.getPartitionsList()) {
-            long lowest = image.topic(one.getTopic())
-                    .flatMap(topic -> topic.partition(one.getPartition()).map(p -> lowest(topic, p, one)))
-                    .orElse(UNLIMITED);
-            // For Kafka, 0 is the slowest rate; for a reassignment, it is no limit.
-            long rate = lowest == UNLIMITED ? 0 : Math.max(1, lowest);
+            long rate = image.topic(one.getTopic())
+                    .flatMap(topic ->
+                            topic.partition(one.getPartition()).map(p -> rate(topic, p, one.getReplicasList())))
+                    .orElse(0L);
             parts.computeIfAbsent(
                             rate, r -> AlterReassignmentsRequest.newBuilder().setBytesPerSecond(r))
                     .addPartitions(one);
@@ -78,12 +103,11 @@ final class KafkaThrottles {
         return parts;
     }
 
-    private long lowest(TopicImage topic, PartitionImage p, PartitionReassignment wanted) {
+    private long rate(TopicImage topic, PartitionImage p, List<Integer> target) {
         List<Integer> from = p.move().map(Move::from).orElse(p.replicas());
-        List<Integer> added = wanted.getReplicasList().stream()
-                .filter(node -> !from.contains(node))
-                .toList();
-        return Math.min(
+        List<Integer> added =
+                target.stream().filter(node -> !from.contains(node)).toList();
+        long lowest = Math.min(
                 lowest(topic, p, from, "leader.replication.throttled.replicas", ClusterConfigCatalog.LEADER_THROTTLE),
                 lowest(
                         topic,
@@ -91,6 +115,8 @@ final class KafkaThrottles {
                         added,
                         "follower.replication.throttled.replicas",
                         ClusterConfigCatalog.FOLLOWER_THROTTLE));
+        // For Kafka, 0 is the slowest rate; for a reassignment, it is no limit.
+        return lowest == UNLIMITED ? 0 : Math.max(1, lowest);
     }
 
     private long lowest(TopicImage topic, PartitionImage p, List<Integer> nodes, String list, String rate) {

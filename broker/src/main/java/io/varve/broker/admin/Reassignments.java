@@ -106,13 +106,19 @@ record Reassignments(LeaderQueries leaders) {
         FeatureLevels.refusal(image, new AlterReassignments(pins)).ifPresent(refusal -> {
             throw new BrokerException(AdminErrors.of(refusal));
         });
+        return submitInParts(controller, pins)
+                .thenApply(all -> PinPartitionsResponse.newBuilder()
+                        .setPartitions(pins.size())
+                        .build());
+    }
+
+    static CompletableFuture<?> submitInParts(Controller controller, List<PartitionToMove> changes) {
         CompletableFuture<?> done = CompletableFuture.completedFuture(null);
-        for (int from = 0; from < pins.size(); from += MAX_PARTITIONS) {
-            var part = new AlterReassignments(pins.subList(from, Math.min(pins.size(), from + MAX_PARTITIONS)));
+        for (int from = 0; from < changes.size(); from += MAX_PARTITIONS) {
+            var part = new AlterReassignments(changes.subList(from, Math.min(changes.size(), from + MAX_PARTITIONS)));
             done = done.thenCompose(earlier -> controller.alterReassignments(part));
         }
-        return done.thenApply(all ->
-                PinPartitionsResponse.newBuilder().setPartitions(pins.size()).build());
+        return done;
     }
 
     /** The metadata machine refuses a reassignment to the replicas that a partition has. As in Kafka, the client gets a success. */

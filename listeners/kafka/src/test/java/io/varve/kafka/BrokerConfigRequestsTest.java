@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataRecord.FeatureRecord;
+import io.varve.metadata.image.PartitionImage.Move;
 import io.varve.metadata.image.TopicImage;
 import java.util.List;
 import java.util.Map;
@@ -101,6 +102,39 @@ class BrokerConfigRequestsTest {
 
         alter(NODE, RATE, "9000", OpType.SET);
         assertThat(move("listed")).isEqualTo(9000);
+    }
+
+    @Test
+    void shouldChangeAndRemoveTheThrottleOfAReassignmentInProgress() throws Exception {
+        var listed = new ConfigResource(ConfigResource.Type.TOPIC, "listed");
+        create("listed");
+        alter(listed, "leader.replication.throttled.replicas", "0:1", OpType.SET);
+        alter(NODE, RATE, "1", OpType.SET);
+        listener.node.image.node(2, true);
+        move("listed");
+
+        alter(NODE, RATE, "9000", OpType.SET);
+        assertThat(topic("listed").partitions().get(0).move()).contains(new Move(List.of(1), List.of(1, 2), 9000));
+        alter(listed, "leader.replication.throttled.replicas", "", OpType.DELETE);
+        assertThat(topic("listed").partitions().get(0).move()).contains(new Move(List.of(1), List.of(1, 2), 0));
+    }
+
+    @Test
+    void shouldListTheTargetOfAReassignmentInItsOrder() throws Exception {
+        var partition = new TopicPartition("moving", 0);
+        create("moving");
+        listener.node.image.node(2, true);
+
+        admin.alterPartitionReassignments(Map.of(partition, Optional.of(new NewPartitionReassignment(List.of(2, 1)))))
+                .all()
+                .get();
+
+        assertThat(admin.listPartitionReassignments()
+                        .reassignments()
+                        .get()
+                        .get(partition)
+                        .replicas())
+                .containsExactly(2, 1);
     }
 
     private long move(String name) throws Exception {

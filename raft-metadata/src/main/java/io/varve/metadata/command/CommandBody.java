@@ -324,7 +324,9 @@ public sealed interface CommandBody {
         /** Only pins the partition. */
         PIN,
         /** Only removes the pin. */
-        UNPIN
+        UNPIN,
+        /** Only changes the throttle of the reassignment in progress, if there is one. It needs feature level 14. */
+        THROTTLE
     }
 
     /** Drains a node, decommissions it, or returns it to normal service. */

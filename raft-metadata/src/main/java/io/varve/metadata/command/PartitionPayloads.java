@@ -215,6 +215,7 @@ public final class PartitionPayloads {
             case HEALING -> io.varve.proto.metadata.v1.MoveKind.MOVE_KIND_HEALING;
             case PIN -> io.varve.proto.metadata.v1.MoveKind.MOVE_KIND_PIN;
             case UNPIN -> io.varve.proto.metadata.v1.MoveKind.MOVE_KIND_UNPIN;
+            case THROTTLE -> io.varve.proto.metadata.v1.MoveKind.MOVE_KIND_THROTTLE;
         };
     }
 
@@ -225,6 +226,7 @@ public final class PartitionPayloads {
             case MOVE_KIND_HEALING -> MoveKind.HEALING;
             case MOVE_KIND_PIN -> MoveKind.PIN;
             case MOVE_KIND_UNPIN -> MoveKind.UNPIN;
+            case MOVE_KIND_THROTTLE -> MoveKind.THROTTLE;
             case UNRECOGNIZED -> throw new IllegalArgumentException("a reassignment has an unknown kind");
         };
     }

@@ -94,6 +94,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on, nodes take the time from a majority of the voters' clocks (K2). */
     public static final int CLUSTER_TIME = 14;
 
+    /** From this level on, a reassignment in progress follows a change of Kafka's throttle configs. */
+    public static final int LIVE_THROTTLES = 14;
+
     /** The levels that this release supports. */
     public static final FeatureRange SUPPORTED = new FeatureRange(1, FULL_DISKS);
 

@@ -7,6 +7,7 @@ import io.varve.metadata.command.CommandBody.AddMqttRoute;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
 import io.varve.metadata.command.CommandBody.ChangeRules;
 import io.varve.metadata.command.CommandBody.ElectLeaders;
+import io.varve.metadata.command.CommandBody.MoveKind;
 import io.varve.metadata.command.CommandBody.RaiseFeatureLevel;
 import io.varve.metadata.command.CommandBody.SetSlowness;
 import io.varve.metadata.command.MirrorCommand;
@@ -62,6 +63,9 @@ public final class FeatureLevels {
     }
 
     static int neededBy(AlterReassignments c) {
+        if (c.partitions().stream().anyMatch(one -> one.kind() == MoveKind.THROTTLE)) {
+            return FeatureRange.LIVE_THROTTLES;
+        }
         return MoveCommands.needsPins(c) ? FeatureRange.HEALING : FeatureRange.MOVES;
     }
 

@@ -72,6 +72,10 @@ final class MoveCommands {
             setPin(draft, topic, p, one.kind() == MoveKind.PIN);
             return Optional.empty();
         }
+        if (one.kind() == MoveKind.THROTTLE) {
+            setThrottle(draft, topic, p, one.bytesPerSecond());
+            return Optional.empty();
+        }
         if (RepairWaits.reportsScrub(draft.image(), one)) {
             if (one.partitionEpoch() == p.partitionEpoch()) { // Otherwise the controller reports it again.
                 completed(draft, topic, p).ifPresent(next -> emit(draft, topic.id(), next));
@@ -97,6 +101,14 @@ final class MoveCommands {
         if (p.pinned() != pinned) {
             var move = p.move().map(m -> new Move(m.from(), m.to(), m.bytesPerSecond()));
             var next = assignment(draft, p, p.replicas(), move).withPin(pinned);
+            draft.emit(topic.id(), p.nextAssignment(next, p.inSync(), p.leadership(), p.minIsr()));
+        }
+    }
+
+    private static void setThrottle(Draft draft, TopicImage topic, PartitionImage p, long bytesPerSecond) {
+        if (p.move().isPresent()) {
+            var move = p.move().map(m -> new Move(m.from(), m.to(), bytesPerSecond, m.automatic()));
+            var next = assignment(draft, p, p.replicas(), move).withPin(p.pinned());
             draft.emit(topic.id(), p.nextAssignment(next, p.inSync(), p.leadership(), p.minIsr()));
         }
     }

@@ -104,7 +104,8 @@ class CommandTableTest {
                                 true)),
                 new MirrorCommand.StoreCopied(new CopiedRecord("east", "access", List.of(1L), List.of(-2L), 3), 4),
                 new CommandBody.AbandonRange(new AbandonedRange(
-                        TOPIC, 1, 10, 20, 2, List.of(new AbandonedRange.Marker(7, (short) 3, true, -1)))));
+                        TOPIC, 1, 10, 20, 2, List.of(new AbandonedRange.Marker(7, (short) 3, true, -1)))),
+                move(MoveKind.THROTTLE));
     }
 
     @Test

@@ -57,6 +57,22 @@ class PinsTest {
     }
 
     @Test
+    void shouldChangeOnlyTheThrottleAndStartNoReassignmentThatWasCancelled() {
+        world.atLevel(FeatureRange.LIVE_THROTTLES);
+        createUnpinned();
+        apply(new PartitionToMove(uuid("t"), 0, List.of(1, 2, 4), 7, MoveKind.KEEP_PIN, 0));
+        var throttle = new PartitionToMove(uuid("t"), 0, List.of(), 500, MoveKind.THROTTLE, 0);
+
+        assertThat(apply(throttle)).isEmpty();
+        assertThat(world.partition("t").move().orElseThrow().bytesPerSecond()).isEqualTo(500);
+        assertThat(isPinned()).isFalse();
+
+        apply(change(MoveKind.OPERATOR, 0));
+        assertThat(apply(throttle)).isEmpty();
+        assertThat(world.partition("t").move()).isEmpty();
+    }
+
+    @Test
     void shouldPinNothingBelowItsFeatureLevel() {
         world.atLevel(FeatureRange.HEALING - 1).create("t", List.of(1, 2, 3), Map.of());
         assertThat(apply(change(MoveKind.OPERATOR, 0, 1, 2, 4))).isEmpty();

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.ReassignablePartition;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsResponseData;
@@ -144,11 +145,13 @@ public record PartitionReassignments(Broker broker) {
                 .setTopics(moving));
     }
 
+    /** As in Kafka, the target replicas come first, because tools derive the target's preferred leader from this order. */
     private static OngoingPartitionReassignment moving(PartitionImage p) {
         Move move = p.move().orElseThrow();
         return new OngoingPartitionReassignment()
                 .setPartitionIndex(p.partition())
-                .setReplicas(p.replicas())
+                .setReplicas(Stream.concat(move.to().stream(), move.removed().stream())
+                        .toList())
                 .setAddingReplicas(move.added())
                 .setRemovingReplicas(move.removed());
     }

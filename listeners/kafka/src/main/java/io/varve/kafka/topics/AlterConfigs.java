@@ -12,6 +12,7 @@ import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.DuplicateNames;
 import io.varve.metadata.controller.TopicRequests;
 import io.varve.metadata.image.MetadataError;
+import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.v1.AlterClusterConfigsRequest;
 import io.varve.proto.v1.Resource;
@@ -105,6 +106,18 @@ public record AlterConfigs(Broker broker) {
     }
 
     private CompletableFuture<List<Result>> alter(Call call, List<Wanted> wanted, boolean validateOnly) {
+        MetadataImage before = broker.image().get();
+        return alterEach(call, wanted, validateOnly)
+                .thenCompose(results ->
+                        validateOnly || results.stream().allMatch(result -> result.code() != Errors.NONE.code())
+                                ? CompletableFuture.completedFuture(results)
+                                : broker.admin()
+                                        .configs()
+                                        .followKafkaThrottles(call.caller(), before)
+                                        .thenApply(done -> results));
+    }
+
+    private CompletableFuture<List<Result>> alterEach(Call call, List<Wanted> wanted, boolean validateOnly) {
         List<Result> results = new ArrayList<>();
         List<CompletableFuture<Result>> ofOthers = new ArrayList<>();
         ConfigAdmin configs = broker.admin().configs();
