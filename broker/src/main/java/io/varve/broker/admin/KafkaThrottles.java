@@ -61,12 +61,13 @@ final class KafkaThrottles {
     /** Gives the reassignments in progress the rate that the configs describe now, unless theirs differs from what they described before. */
     static CompletableFuture<?> follow(AdminContext context, Caller caller, MetadataImage before) {
         MetadataImage now = context.image().get();
+        if (now.featureLevel() < FeatureRange.LIVE_THROTTLES) {
+            return CompletableFuture.completedFuture(null);
+        }
         var former = new KafkaThrottles(before);
         var current = new KafkaThrottles(now);
         List<PartitionToMove> changes = new ArrayList<>();
-        for (TopicImage topic : now.featureLevel() < FeatureRange.LIVE_THROTTLES
-                ? List.<TopicImage>of()
-                : now.topics().all()) {
+        for (TopicImage topic : now.topics().all()) {
             for (PartitionImage p : topic.partitions()) {
                 p.move().ifPresent(move -> {
                     long old = former.rate(before.topic(topic.id()).orElse(topic), p, move.to());

@@ -50,7 +50,10 @@ public final class PlacementAdmin {
                 Elections.elect(context.controllerFor(caller), context.image().get(), request));
     }
 
-    /** Elects preferred leaders for as many partitions as an {@link ItemBatch} takes, or for all that need it if the list is empty. As in Kafka, those include the partitions whose preferred replica cannot lead. */
+    /**
+     * Elects preferred leaders for as many partitions as an {@link ItemBatch} takes, or for all that need it if the list is empty. As in Kafka, those
+     * include the partitions whose preferred replica cannot lead.
+     */
     public Authorized<List<PartitionElection>, List<ElectionResult>> preferredElections(Caller caller) {
         var preferred = ElectLeadersRequest.newBuilder()
                 .setType(ElectionType.ELECTION_TYPE_PREFERRED)
