@@ -6,6 +6,8 @@ import io.varve.group.GroupCoordinator;
 import io.varve.group.machine.KafkaMembers;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Handler;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
@@ -26,6 +28,13 @@ public record JoinGroup(Broker broker) implements Handler<JoinGroupRequestData> 
             throw Errors.INVALID_SESSION_TIMEOUT.exception(
                     "group %s: session.timeout.ms is %d, but must be from %d to %d (group.min.session.timeout.ms and group.max.session.timeout.ms)"
                             .formatted(request.groupId(), session, min, max));
+        }
+        // Kafka's state machine counts each entry as one member's support, and fails if a protocol is named twice.
+        Set<String> protocols = new HashSet<>();
+        request.protocols().removeIf(protocol -> !protocols.add(protocol.name()));
+        if (protocols.isEmpty()) {
+            throw Errors.INCONSISTENT_GROUP_PROTOCOL.exception(
+                    "group " + request.groupId() + ": the member names no protocol");
         }
         CompletableFuture<JoinGroupResponseData> answer = new CompletableFuture<>();
         GroupRequests.failWith(

@@ -63,7 +63,7 @@ class OffsetRequestsTest {
         "a later time, 3001, -1, -1"
     })
     void shouldFindTheOffset(String what, long asked, long offset, long timestamp) throws IOException {
-        var found = listed(client.ask((short) 10, listOffset(NAME, asked)));
+        var found = listed(client.ask((short) 11, listOffset(NAME, asked)));
 
         assertThat(List.of((long) found.errorCode(), found.offset(), found.timestamp()))
                 .containsExactly(0L, offset, timestamp);
