@@ -135,10 +135,13 @@ class QuorumStepTest {
     void shouldRunWithoutAVoteAndChangeNoFileWhileItsRaftFilesAreDamaged() throws Exception {
         formAll();
         NodeConfig config = configs.get(2);
-        for (String name :
-                List.of("meta.properties", "voters", "standings", "life", clusterId + "/current/raft-meta")) {
+        Path raft = config.storage().raftDirectory();
+        var names = List.of("meta.properties", "voters", "standings", "life", clusterId + "/current/raft-meta");
+        // A follower can know its leader before it has stored the voters.
+        await().atMost(LIMIT).until(() -> names.stream().map(raft::resolve).allMatch(Files::exists));
+        for (String name : names) {
             nodes.remove(2).close();
-            Path file = config.storage().raftDirectory().resolve(name);
+            Path file = raft.resolve(name);
             byte[] intact = Files.readAllBytes(file);
             Files.writeString(file, "damaged");
 
