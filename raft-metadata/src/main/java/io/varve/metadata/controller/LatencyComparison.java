@@ -41,9 +41,16 @@ final class LatencyComparison {
         }
     }
 
-    /** @param hosts the nodes that have replicas */
+    /**
+     * @param hosts the nodes that have replicas
+     * @param distanceNanos the usual round trip between the two racks that are farthest apart
+     */
     LatencyComparison(
-            MetadataImage image, Map<Integer, LatencyReport> reports, Set<Integer> hosts, long thresholdNanos) {
+            MetadataImage image,
+            Map<Integer, LatencyReport> reports,
+            Set<Integer> hosts,
+            long distanceNanos,
+            long thresholdNanos) {
         this.image = image;
         this.reports = reports;
         this.thresholdNanos = thresholdNanos;
@@ -54,8 +61,9 @@ final class LatencyComparison {
                 .filter(entry -> !onlyHosts || hosts.contains(entry.getKey()))
                 .map(entry -> entry.getValue().disk()));
         linkBaselineNanos = baseline(links.stream().map(Link::roundTrip));
-        crossRackBaselineNanos =
-                baseline(links.stream().filter(Link::crossesRacks).map(Link::roundTrip));
+        crossRackBaselineNanos = Math.max(
+                distanceNanos,
+                baseline(links.stream().filter(Link::crossesRacks).map(Link::roundTrip)));
     }
 
     private void addLinks(int from, LatencyReport report) {
@@ -135,29 +143,35 @@ final class LatencyComparison {
                 .getKey();
     }
 
-    /** A marked node must get below half of the limit, so that a latency near the limit does not make it flap. */
+    /** Returns whether the cause of the node's mark has ended. Another cause gets a mark of its own. */
     boolean hasRecovered(int node) {
         LatencyReport report = reports.get(node);
-        return report != null
-                && report.disk().medianNanos() < recoveryLimit(node, Cause.DISK, diskBaselineNanos)
-                && links.stream()
-                        .filter(link -> link.touches(node)
-                                && !broker(link.otherEnd(node)).isSlow())
-                        .allMatch(link -> link.roundTrip().medianNanos() - link.busyNanos()
-                                < recoveryLimit(node, Cause.LINK, baseline(link)));
+        Slowness mark = broker(node).liveness().slowness().orElseThrow();
+        if (report == null) {
+            return false;
+        }
+        if (mark.cause() == Cause.DISK) {
+            return report.disk().medianNanos() < recoveryLimit(mark, diskBaselineNanos);
+        }
+        // A new controller cannot learn the distance to a marked node's rack, but the mark has it.
+        long markedBaselineNanos = mark.baselineMicros() * 1000;
+        return links.stream()
+                .filter(link ->
+                        link.touches(node) && !broker(link.otherEnd(node)).isSlow())
+                .allMatch(link -> link.roundTrip().medianNanos() - link.busyNanos()
+                        < recoveryLimit(mark, Math.max(baseline(link), link.crossesRacks() ? markedBaselineNanos : 0)));
     }
 
-    /** While an unmarked node is away, the slow disks or links may be the current baseline, so the one in the mark is its upper limit. */
-    private long recoveryLimit(int node, Cause cause, long currentBaselineNanos) {
+    /**
+     * A latency must be clearly below the limit or below the marked one, so that a node near the limit does not flap. While an unmarked node is away,
+     * the slow disks or links may be the current baseline, so the one in the mark is its upper limit.
+     */
+    private long recoveryLimit(Slowness mark, long currentBaselineNanos) {
         boolean lacksReport = image.brokers().values().stream()
                 .anyMatch(other -> !other.isSlow() && !reports.containsKey(other.id()));
-        long baselineNanos = broker(node)
-                .liveness()
-                .slowness()
-                .filter(mark -> lacksReport && mark.cause() == cause)
-                .map(mark -> Math.min(mark.baselineMicros() * 1000, currentBaselineNanos))
-                .orElse(currentBaselineNanos);
-        return limit(baselineNanos) / 2;
+        long limitNanos = limit(
+                lacksReport ? Math.min(mark.baselineMicros() * 1000, currentBaselineNanos) : currentBaselineNanos);
+        return Math.max(limitNanos / 2, Math.min(limitNanos, mark.latencyMicros() * 1000 / 4 * 3));
     }
 
     private BrokerImage broker(int node) {

@@ -37,6 +37,7 @@ final class SlowNodePolicy {
     private final Map<Integer, Long> suspectedSince = new HashMap<>();
     private final Map<Integer, History> histories = new HashMap<>();
     private final Set<Integer> hosts = new HashSet<>();
+    private final RackDistances distances = new RackDistances();
     private List<Integer> progressing = List.of();
     private TopicsImage scannedTopics = TopicsImage.EMPTY;
 
@@ -56,6 +57,7 @@ final class SlowNodePolicy {
         reports.clear();
         suspectedSince.clear();
         histories.clear();
+        distances.clear();
         progressing = List.of();
     }
 
@@ -88,7 +90,11 @@ final class SlowNodePolicy {
         Map<Integer, LatencyReport> byNode = new TreeMap<>();
         reports.forEach((ref, report) -> byNode.put(ref.nodeId(), report));
         var comparison = new LatencyComparison(
-                image, byNode, hosts(image.topics()), settings.threshold().toNanos());
+                image,
+                byNode,
+                hosts(image.topics()),
+                distances.longestNanos(image, byNode),
+                settings.threshold().toNanos());
         List<SetSlowness> changes = new ArrayList<>();
         confirmed(comparison.suspects(), nowNanos)
                 .forEach((node, slowness) ->

@@ -188,6 +188,56 @@ class SlowNodesTest extends ControllerOverLog {
     }
 
     @Test
+    void shouldEndADiskMarkAlthoughAnotherNodeIsFarAway() {
+        linkMillis = (from, to) -> from == 3 || to == 3 ? 32 : 1;
+        assertThat(disks(150, 1, 1).after(25)).containsExactly(1);
+        assertThat(disks(1, 1, 1).after(20)).isEmpty();
+    }
+
+    @Test
+    void shouldEndALinkMarkWhenTheRoundTripIsBackAtItsUsualDistance() {
+        linkMillis = (from, to) -> from == 3 || to == 3 ? 150 : 1;
+        assertThat(after(10)).containsExactly(3);
+        linkMillis = (from, to) -> from == 3 || to == 3 ? 45 : 1;
+        assertThat(after(20)).isEmpty();
+    }
+
+    @Test
+    void shouldNameTheLinkWhenOnlyThatIsStillSlow() {
+        disks(150, 1, 1).after(5);
+        linkMillis = (from, to) -> from == 1 || to == 1 ? 150 : 1;
+        disks(1, 1, 1).after(25);
+        assertThat(broker(1).liveness().slowness().orElseThrow().cause()).isEqualTo(Cause.LINK);
+    }
+
+    @Test
+    void shouldMarkADistantSiteOnlyWhileItIsMuchSlowerThanItHasBeen() {
+        for (int node : NODES) {
+            BrokerImage b = broker(node);
+            image = image.plus(new BrokerRecord(new BrokerImage(
+                    node,
+                    b.epoch(),
+                    b.identity(),
+                    b.endpoints(),
+                    "site-" + node,
+                    b.features(),
+                    b.liveness(),
+                    b.damaged())));
+        }
+        linkMillis = (from, to) -> from == 3 || to == 3 ? 70 : 2;
+        assertThat(after(60)).isEmpty();
+
+        linkMillis = (from, to) -> from == 3 || to == 3 ? 400 : 2;
+        assertThat(after(10)).containsExactly(3);
+        lead(2);
+        assertThat(after(60)).containsExactly(3);
+
+        linkMillis = (from, to) -> from == 3 || to == 3 ? 70 : 2;
+        assertThat(after(20)).isEmpty();
+        assertThat(after(60)).isEmpty();
+    }
+
+    @Test
     void shouldSubmitNothingThatAnOlderReleaseCannotRead() {
         image = image.plus(new FeatureRecord(FeatureRange.SLOW_NODES - 1));
         disks(150, 1, 1).after(10);
