@@ -113,6 +113,16 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
         withCore(shard, reply, core -> core.write(operation, reply));
     }
 
+    /** Runs operations of a shard so that their records share one write. Loop-only. */
+    public void together(int shard, Runnable operations) {
+        Shard led = shards.get(shard);
+        if (led == null) {
+            operations.run();
+        } else {
+            led.core().together(operations);
+        }
+    }
+
     /** Runs a query, which receives the offset of the committed snapshot. The answer may be stale if another node has just become the leader. */
     public <A> CompletableFuture<A> read(int shard, BiFunction<M, Long, A> operation) {
         return submit(reply -> readNow(shard, operation, reply));

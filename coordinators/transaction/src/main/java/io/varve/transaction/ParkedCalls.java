@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 
 /** Requests that wait for the markers of their id's previous transaction (T7). <i>Confined to the coordinator's loop.</i> */
 final class ParkedCalls {
@@ -17,11 +18,14 @@ final class ParkedCalls {
     private record Parked(long deadlineNanos, Runnable retry) {}
 
     private final Loop loop;
+    private final BiConsumer<String, Runnable> together;
     private final Map<String, List<Parked>> byId = new LinkedHashMap<>();
     private int count;
     private boolean isSweepScheduled;
 
-    ParkedCalls(Loop loop) {
+    /** @param together runs the retries of an id so that they share a write */
+    ParkedCalls(Loop loop, BiConsumer<String, Runnable> together) {
+        this.together = together;
         this.loop = loop;
     }
 
@@ -41,7 +45,8 @@ final class ParkedCalls {
         List<Parked> calls = byId.remove(id);
         if (calls != null) {
             count -= calls.size();
-            loop.post(() -> calls.forEach(call -> call.retry().run()));
+            loop.post(() ->
+                    together.accept(id, () -> calls.forEach(call -> call.retry().run())));
         }
     }
 

@@ -87,7 +87,8 @@ public final class TransactionCoordinator implements AutoCloseable {
                 isolation -> onIsolated(),
                 onFailure);
         this.markers = new MarkerSender(runtime.loop(), cluster);
-        this.parked = new ParkedCalls(runtime.loop());
+        this.parked = new ParkedCalls(
+                runtime.loop(), (id, retries) -> runtime.together(TransactionSettings.TOPIC.shardOf(id), retries));
     }
 
     private void onIsolated() {

@@ -85,6 +85,22 @@ class TransactionCoordinatorTest {
     }
 
     @Test
+    void shouldAddThePartitionsThatWaitedForMarkersWithOneWrite() { // T7
+        ProducerIdAndEpoch producer = begin();
+        node.commitsMarkers = false;
+        ProducerIdAndEpoch next = node.get(node.commit(producer));
+        var writes = List.of(node.write(next, FIRST), node.write(next, SECOND));
+        node.commitsMarkers = true;
+        node.commitsWrites = false;
+        node.settle();
+
+        node.log.commit();
+        node.settle();
+
+        assertThat(writes).allMatch(write -> write.isDone() && !write.isCompletedExceptionally());
+    }
+
+    @Test
     void shouldGiveUpWaitingForMarkersAfterFiveSeconds() { // T7
         ProducerIdAndEpoch producer = begin();
         node.leaders.put(FIRST, new MarkerPort.Leader(0, 6));

@@ -102,4 +102,10 @@ final class OpenWrite {
         closed.add(batch);
         closedBytes += batch.remaining();
     }
+
+    static int sizeUpperBound(Entry entry) {
+        byte[] value = entry.value();
+        return BatchBuilder.sizeUpperBound(entry.key().length, value == null ? 0 : value.length, List.of())
+                - BatchHeader.SIZE_BYTES;
+    }
 }

@@ -5,7 +5,6 @@ import io.varve.loop.Ages;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
-import io.varve.record.BatchBuilder;
 import io.varve.record.BatchHeader;
 import io.varve.record.BatchReader;
 import io.varve.record.LogRecord;
@@ -54,6 +53,7 @@ public final class ShardCore<M extends StateMachine> {
     private @Nullable M machine; // while loading or active
     private int epoch;
     private boolean inFlight;
+    private boolean isGathering;
     private long committedOffset; // the end of the committed or loaded records
     private long nextOffset; // the offset of the next record
     private long loadEndOffset;
@@ -283,6 +283,17 @@ public final class ShardCore<M extends StateMachine> {
         });
     }
 
+    /** Runs operations whose records share one write, even if none is in flight. The second would otherwise wait for the first one's commit. */
+    public void together(Runnable operations) {
+        isGathering = true;
+        try {
+            operations.run();
+        } finally {
+            isGathering = false;
+            send();
+        }
+    }
+
     /** Runs a query, which receives the offset of the committed snapshot. */
     public <A> void read(BiFunction<? super M, Long, A> operation, Reply<? super A> reply) {
         Error refusal = refusal();
@@ -373,7 +384,7 @@ public final class ShardCore<M extends StateMachine> {
         }
         int size = 0;
         for (Entry entry : step.entries()) {
-            int upperBound = sizeUpperBound(entry);
+            int upperBound = OpenWrite.sizeUpperBound(entry);
             size += upperBound;
             if ((step.atomic() ? size : upperBound) > maxBatchBytes - BatchHeader.SIZE_BYTES) {
                 done.accept(ErrorReasons.error(
@@ -405,7 +416,7 @@ public final class ShardCore<M extends StateMachine> {
             write = newWrite();
         }
         for (Entry entry : step.entries()) {
-            if (!step.atomic() && !write.hasRoom(entry, sizeUpperBound(entry))) {
+            if (!step.atomic() && !write.hasRoom(entry, OpenWrite.sizeUpperBound(entry))) {
                 write = newWrite();
             }
             write.add(timers.wallMillis(), entry);
@@ -415,12 +426,6 @@ public final class ShardCore<M extends StateMachine> {
             nextOffset++;
         }
         return write;
-    }
-
-    private static int sizeUpperBound(Entry entry) {
-        byte[] value = entry.value();
-        return BatchBuilder.sizeUpperBound(entry.key().length, value == null ? 0 : value.length, List.of())
-                - BatchHeader.SIZE_BYTES;
     }
 
     private void wait(OpenWrite write, Consumer<@Nullable Error> done) {
@@ -442,7 +447,7 @@ public final class ShardCore<M extends StateMachine> {
 
     private void send() {
         OpenWrite next = writes.peekFirst();
-        if (!inFlight && next != null) {
+        if (!inFlight && !isGathering && next != null) {
             inFlight = true;
             port.append(epoch, next.build());
         }
