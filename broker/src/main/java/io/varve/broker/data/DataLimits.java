@@ -23,13 +23,13 @@ public record DataLimits(
         Duration stallTimeout,
         Duration contendedStallTimeout) {
 
-    /** With the default limits per connection. */
+    /** With the default limits per connection. A large node allows a connection more, which a long round trip needs. */
     public DataLimits(int maxBatchBytes, long produceBudgetBytes, long readBudgetBytes) {
         this(
                 maxBatchBytes,
                 produceBudgetBytes,
                 readBudgetBytes,
-                16L << 20,
+                Math.max(16L << 20, Math.min(32L << 20, Math.min(produceBudgetBytes, readBudgetBytes) / 4)),
                 200_000,
                 Duration.ofSeconds(60),
                 Duration.ofSeconds(10));

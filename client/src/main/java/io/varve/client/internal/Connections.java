@@ -44,6 +44,9 @@ public final class Connections implements AutoCloseable {
 
     private static final Metadata.Key<String> CLIENT_ID =
             Metadata.Key.of("x-client-id", Metadata.ASCII_STRING_MARSHALLER);
+    /** The credit of consumers and workers bounds what a node sends, so HTTP/2 need not, and a long round trip needs more. */
+    private static final int WINDOW_BYTES = 64 << 20;
+
     /** This is short, because a dead machine never refuses the connection, and its partitions may get new leaders meanwhile. */
     private static final Duration CONNECT_TIMEOUT = Duration.ofMillis(1_500);
 
@@ -134,7 +137,7 @@ public final class Connections implements AutoCloseable {
                 loops,
                 new ChannelSettings(
                         settings.maxInboundMessageBytes(),
-                        settings.flowControlWindowBytes(),
+                        WINDOW_BYTES,
                         CONNECT_TIMEOUT,
                         settings.keepAlive(),
                         settings.keepAliveTimeout(),

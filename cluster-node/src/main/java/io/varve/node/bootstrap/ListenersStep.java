@@ -77,7 +77,10 @@ final class ListenersStep implements NodeStep {
     @Override
     public void start() throws StartFailure {
         ServerFactory factory = new ServerFactory(
-                threads.network(), ServerSettings.forBatchesUpTo(config.memory().maxBatchBytes()), threads.calls());
+                threads.network(),
+                ServerSettings.forBatchesUpTo(
+                        config.memory().maxBatchBytes(), config.memory().chunkBudgetBytes()),
+                threads.calls());
         for (ListenerConfig listener : addresses.listeners()) {
             String setting = "listeners." + listener.name();
             try {

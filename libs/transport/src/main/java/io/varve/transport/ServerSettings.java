@@ -40,9 +40,14 @@ public record ServerSettings(
 
     /** @param maxBatchBytes the largest batch that any topic of the node takes */
     public static ServerSettings forBatchesUpTo(int maxBatchBytes) {
+        return forBatchesUpTo(maxBatchBytes, 0);
+    }
+
+    /** The same with a window of 4 to 16 MiB that follows the produce budget. A distant producer sends at most one window per round trip. */
+    public static ServerSettings forBatchesUpTo(int maxBatchBytes, long produceBudgetBytes) {
         return new ServerSettings(
                 maxBatchBytes + MESSAGE_OVERHEAD_BYTES,
-                4 << 20,
+                (int) Math.max(4 << 20, Math.min(16 << 20, produceBudgetBytes / 10)),
                 64,
                 16 << 10,
                 Duration.ofSeconds(10),

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when batches are sent. A full batch leaves as soon as its stream takes it. An open batch waits for the previous
- * batch of its partition, for its linger time, and on a busy node for one of the {@link Rounds}. Each link lists the
+ * batch of its partition or a part of a long round trip, for its linger time, and on a busy node for one of the {@link Rounds}. Each link lists the
  * partitions that wait for it, so the work follows the batches and not the number of partitions. <i>Confined to the
  * core's thread.</i>
  */
@@ -63,11 +63,11 @@ final class BatchDispatcher {
                 queue -> queue.leader != link.node || !queue.isOpenBatchNext() || link.gathering.contains(queue));
         link.lingerEndNanos = PartitionQueue.NEVER;
         for (PartitionQueue queue : link.lingering) {
-            link.lingerEndNanos = Math.min(link.lingerEndNanos, queue.openDueNanos);
+            link.lingerEndNanos = Math.min(link.lingerEndNanos, queue.sendDueNanos());
         }
         if (now >= link.lingerEndNanos) {
             link.lingerEndNanos = PartitionQueue.NEVER;
-            while (!link.lingering.isEmpty()) {
+            for (int left = link.lingering.size(); left > 0; left--) { // One that waits for its overlap returns.
                 endLinger(removeFirst(link.lingering), now);
             }
         }
@@ -96,7 +96,7 @@ final class BatchDispatcher {
         Rounds.Round round = link.rounds.begin(now);
         while (!round.isFull() && !link.gathering.isEmpty()) {
             PartitionQueue queue = removeFirst(link.gathering);
-            if (queue.leader == link.node && queue.isOpenBatchNext() && queue.openDueNanos <= now) {
+            if (queue.leader == link.node && queue.isOpenBatchNext() && queue.sendDueNanos() <= now) {
                 outcomes.takeOpen(queue);
                 queue.waiting.forEach(round::add);
                 link.blocked.add(queue);
@@ -174,10 +174,10 @@ final class BatchDispatcher {
     }
 
     private void sealOrWait(PartitionQueue queue, NodeLink link, long now) {
-        if (queue.openDueNanos > now) {
+        if (queue.sendDueNanos() > now) {
             link.gathering.remove(queue);
             link.lingering.add(queue);
-            link.lingerEndNanos = Math.min(link.lingerEndNanos, queue.openDueNanos);
+            link.lingerEndNanos = Math.min(link.lingerEndNanos, queue.sendDueNanos());
         } else if (link.isLoaded()) {
             link.gathering.add(queue);
         } else {
@@ -198,6 +198,7 @@ final class BatchDispatcher {
         batch.flight = flight;
         queue.inFlight++;
         queue.flightNode = link.node;
+        queue.overlapNanos = link.overlapNanos(now);
         if (queue.lastError != null && Reasons.isFailureToConnect(queue.lastError)) {
             queue.lastError = null; // It would not explain a timeout of this attempt.
         }

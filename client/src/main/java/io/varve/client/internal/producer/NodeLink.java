@@ -19,6 +19,14 @@ final class NodeLink {
     /** With fewer unanswered batches, a batch that is not full is sent without waiting for a round. */
     static final int LOADED_BATCHES = 16;
 
+    /** From this round trip on, a batch that is not full waits only for a part of the round trip of its predecessor. */
+    private static final long DISTANT_NANOS = 10_000_000;
+
+    private static final int BATCHES_PER_ROUND_TRIP = 4;
+
+    /** The estimate of the round trip falls at once, and rises by at most 5 ms per second. */
+    private static final int RISE_DIVISOR = 200;
+
     final int node;
     final Rounds rounds = new Rounds();
 
@@ -44,6 +52,24 @@ final class NodeLink {
 
     /** When the node last lost the leadership of a partition. */
     long replacedNanos;
+
+    /** The shortest time that the node has recently needed to store a batch, or 0 before the first. */
+    long roundTripNanos;
+
+    private long storedNanos;
+
+    void stored(long sentNanos, long now) {
+        long limitNanos = roundTripNanos == 0 ? Long.MAX_VALUE : roundTripNanos + (now - storedNanos) / RISE_DIVISOR;
+        roundTripNanos = Math.max(1, Math.min(now - sentNanos, limitNanos));
+        storedNanos = now;
+    }
+
+    /** Returns when an open batch may follow one that is sent now and is still in flight, or {@link PartitionQueue#NEVER}. */
+    long overlapNanos(long now) {
+        return roundTripNanos < DISTANT_NANOS || isLoaded()
+                ? PartitionQueue.NEVER
+                : now + roundTripNanos / BATCHES_PER_ROUND_TRIP;
+    }
 
     /** Resets the backoff. */
     void retryNow(long now) {

@@ -46,6 +46,9 @@ final class PartitionQueue {
     long retryAtNanos;
     long openDueNanos = NEVER;
     long openDeadlineNanos = NEVER;
+    /** When the open batch stops waiting for the batches in flight. */
+    long overlapNanos = NEVER;
+
     long missingSinceNanos = NEVER;
 
     @Nullable
@@ -68,9 +71,13 @@ final class PartitionQueue {
         return !admitted.isEmpty() || !waiting.isEmpty() || openDueNanos != NEVER;
     }
 
-    /** Returns whether there is an open batch, and no batch is waiting or in flight ahead of it. */
+    /** Returns whether there is an open batch that waits only for {@link #sendDueNanos}. */
     boolean isOpenBatchNext() {
-        return openDueNanos != NEVER && waiting.isEmpty() && inFlight == 0;
+        return openDueNanos != NEVER && waiting.isEmpty() && (inFlight == 0 || overlapNanos != NEVER);
+    }
+
+    long sendDueNanos() {
+        return inFlight == 0 ? openDueNanos : Math.max(openDueNanos, overlapNanos);
     }
 
     /** Returns the first admitted batch that must be sent. To keep the order, it returns null while a later batch is in flight. */

@@ -221,6 +221,7 @@ public final class ProducerCore {
         if (queue.endAttempt(flight)) {
             queue.failures = 0;
             flight.link.failures = 0;
+            flight.link.stored(flight.sentNanos, now);
             flight.batch().settled = true;
             flight.batch().baseOffset = baseOffset;
             flight.batch().logAppendTimeMs = logAppendTimeMs;

@@ -39,6 +39,11 @@ public final class SendAttempt {
         return leaderEpoch;
     }
 
+    /** Returns the shortest time that the node has recently needed to store a batch. */
+    public long roundTripNanos() {
+        return link.roundTripNanos;
+    }
+
     void end() {
         link.removePending(this);
         link.unanswered--;

@@ -62,6 +62,9 @@ final class PartitionBuffer {
     private volatile LeaderShares.Share share; // written with the lock
     private long shareBytes; // guarded by this: what this partition has added to the share
 
+    /** The shortest time that the leader has recently needed to store a batch. */
+    volatile long roundTripNanos; // written by the sender thread
+
     /** Whether the producer has dropped this buffer. It is confined to the sender thread. */
     boolean forgotten;
 

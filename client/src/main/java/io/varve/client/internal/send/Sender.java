@@ -334,6 +334,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
                 refused(flight, Errors.of(result.getError()), now);
             } else {
                 core.stored(flight, result.getBaseOffset(), result.getLogAppendTimeMs(), now);
+                ((RecordBatch) flight.batch().content()).origin.roundTripNanos = flight.roundTripNanos();
             }
         }
     }

@@ -279,7 +279,7 @@ final class TopicBuffers {
     }
 
     private int batchLimit(PartitionBuffer buffer, int recordBytes) {
-        int fullBytes = buffer.hasBacklog() ? batchSize.backlogBytes() : batchSize.bytes();
+        int fullBytes = buffer.hasBacklog() ? batchSize.backlogBytes(buffer.roundTripNanos) : batchSize.bytes();
         return Math.min(Math.max(fullBytes, recordBytes), maxBatchBytes);
     }
 

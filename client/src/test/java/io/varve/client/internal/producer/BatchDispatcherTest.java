@@ -91,6 +91,37 @@ class BatchDispatcherTest {
         assertThat(core.nextDeadlineNanos()).isGreaterThan(now);
     }
 
+    @Test
+    void shouldWaitOnlyAQuarterOfALongRoundTripForTheBatchInFlight() {
+        respondAfter(40 * MS);
+        long sentNanos = now;
+        open(0, 0);
+        open(0, 0);
+        assertThat(port.sent).hasSize(2);
+
+        tickAtDeadline();
+
+        assertThat(now).isEqualTo(sentNanos + 10 * MS);
+        assertThat(port.sent).hasSize(3);
+    }
+
+    @Test
+    void shouldWaitForTheBatchInFlightToANearbyNode() {
+        respondAfter(2 * MS);
+        open(0, 0);
+        open(0, 0);
+
+        core.tick(now + 100 * MS);
+
+        assertThat(port.sent).hasSize(2);
+    }
+
+    private void respondAfter(long nanos) {
+        open(0, 0);
+        now += nanos;
+        core.stored(port.sent.get(0), 0, -1, now);
+    }
+
     private void lead(int node) {
         core.metadata(
                 new TopicView(
