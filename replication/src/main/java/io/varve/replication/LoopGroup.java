@@ -43,6 +43,11 @@ public final class LoopGroup implements AutoCloseable {
         return loops.get(0).push().counters();
     }
 
+    /** Returns what the leaders of all loops know of a follower's node. */
+    public NodePush.Progress progress(int node, long nowNanos) {
+        return loops.get(0).push().progress(node, nowNanos);
+    }
+
     /** Chooses the loop for a new partition, by round robin. */
     PartitionLoop next() {
         return loops.get(Math.floorMod(next.getAndIncrement(), loops.size()));

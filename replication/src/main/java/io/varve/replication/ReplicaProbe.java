@@ -8,11 +8,21 @@ import io.varve.storage.LogId;
 
 /**
  * Observes the actions of a node's replicas as they happen, so that the simulator can check them. A production node
- * uses {@link #NONE}. Every event except {@link #startDecided} is reported on the partition's loop. An implementation
+ * observes nothing. Every event except {@link #startDecided} is reported on the partition's loop. An implementation
  * must not modify what it observes.
  */
 public interface ReplicaProbe {
     ReplicaProbe NONE = new ReplicaProbe() {};
+
+    /** Returns a probe that observes nothing, and gives leaders these limits. */
+    static ReplicaProbe of(LeaderSettings settings) {
+        return new ReplicaProbe() {
+            @Override
+            public LeaderSettings leaderSettings() {
+                return settings;
+            }
+        };
+    }
 
     /** Returns the leader's limits. The simulator lowers them so that they are reached often. */
     default LeaderSettings leaderSettings() {

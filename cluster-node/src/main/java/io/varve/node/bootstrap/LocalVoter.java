@@ -85,7 +85,8 @@ final class LocalVoter {
      * @throws RaftStartException if it must not vote: NO_VOTE if it was removed from the quorum, DISK_LOST if it has lost its disk
      */
     RatisQuorum start() throws StartFailure, InterruptedException, IOException {
-        RaftSettings.Tuning tuning = RaftSettings.Tuning.DEFAULT;
+        RaftSettings.Tuning tuning =
+                RaftSettings.Tuning.DEFAULT.scaled(config.cluster().membership().timeoutFactor());
         RaftDirectory directory = RaftDirectory.open(
                 config.storage().raftDirectory(),
                 Identities.raftIdentity(data.directory().identity()),

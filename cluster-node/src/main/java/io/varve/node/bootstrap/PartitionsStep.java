@@ -24,6 +24,7 @@ import io.varve.replication.PartitionEvents;
 import io.varve.replication.PartitionRuntime;
 import io.varve.replication.RemoteLog;
 import io.varve.replication.ReplicaProbe;
+import io.varve.replication.leader.LeaderSettings;
 import io.varve.replication.port.Resignation;
 import io.varve.replication.producer.ProducerMemory;
 import io.varve.storage.LogId;
@@ -112,7 +113,8 @@ final class PartitionsStep implements NodeStep {
                 new EventRouter(resignations, coordinators, features.repair.repair()),
                 new Facts(),
                 push.push(),
-                ReplicaProbe.NONE,
+                ReplicaProbe.of(LeaderSettings.DEFAULT.scaled(
+                        base.config().cluster().membership().timeoutFactor())),
                 base.threads().backlogReads());
         NodePartitions replicas = new NodePartitions(
                 base.threads().watchedLoops(),

@@ -44,8 +44,8 @@ final class PushStep implements NodeStep {
         int nodeId = base.nodeId();
         NodeIdentity self = new NodeIdentity(
                 base.data().directory().identity().clusterId(), nodeId, UUID.randomUUID(), ProtocolRange.CURRENT);
-        PushSettings settings =
-                PushSettings.forBatchesUpTo(MemoryPlan.BATCH_BYTES_MAX, "varve-node/" + Release.VERSION);
+        PushSettings settings = PushSettings.forBatchesUpTo(MemoryPlan.BATCH_BYTES_MAX, "varve-node/" + Release.VERSION)
+                .scaled(base.config().cluster().membership().timeoutFactor());
         GrpcPeers transport = new GrpcPeers(
                 base.threads().network(),
                 base.peers().channels()::address,

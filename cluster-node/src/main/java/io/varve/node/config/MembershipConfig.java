@@ -2,6 +2,7 @@
 package io.varve.node.config;
 
 import io.varve.metadata.controller.SlowNodeSettings;
+import io.varve.metadata.progress.ProgressSettings;
 import java.time.Duration;
 
 /**
@@ -13,5 +14,10 @@ import java.time.Duration;
 public record MembershipConfig(Duration heartbeatInterval, Duration sessionTimeout, Duration slowThreshold) {
     public MembershipConfig(Duration heartbeatInterval, Duration sessionTimeout) {
         this(heartbeatInterval, sessionTimeout, SlowNodeSettings.DEFAULT.threshold());
+    }
+
+    /** Returns the factor for the timeouts of replication and Raft, which suit the default session timeout and grow with a longer one. */
+    public double timeoutFactor() {
+        return Math.max(1, (double) sessionTimeout.toNanos() / ProgressSettings.DEFAULT.sessionNanos());
     }
 }

@@ -301,7 +301,8 @@ final class SettingKeys {
             600_000,
             "How long the controller waits for a node's heartbeat before it fences the node and moves its"
                     + " partition leaderships. Use the same value on every node. Raise it if nodes are fenced when"
-                    + " they are only slow; failover from an unresponsive node then takes longer.");
+                    + " they are only slow. The timeouts of replication and Raft grow in proportion, so"
+                    + " every failover takes longer.");
     static final SettingKey<Integer> SLOW_THRESHOLD = millis(
             "slow.node.threshold.ms",
             50,
@@ -309,7 +310,8 @@ final class SettingKeys {
             60_000,
             "A node whose disk flushes or network round trips persistently take this long, and four times as long as"
                     + " on other nodes, loses its leaderships and leaves the ISRs that can spare it. Use the same value"
-                    + " on every node. Raise it if some nodes are slower or farther away by design; 0 disables it.");
+                    + " on every node. Raise it if some nodes are slower by design, and give distant ones their"
+                    + " own node.rack; 0 disables it.");
 
     static final SettingKey<Boolean> AUTO_CREATE_TOPICS = SettingKey.flag(
             "auto.create.topics.enable",

@@ -49,7 +49,7 @@ public final class GrpcPeers implements PeerTransport {
 
     /** Returns the service for the peer listener. It must never be exposed to clients. */
     public BindableService service() {
-        return new PeerGrpcService(method, Objects.requireNonNull(inbox), settings.framesAhead());
+        return new PeerGrpcService(method, Objects.requireNonNull(inbox), settings);
     }
 
     @Override

@@ -8,6 +8,8 @@ import io.varve.proto.internal.v1.ExchangeResponse;
 import io.varve.replication.link.PeerFrame;
 import io.varve.transport.CertifiedNode;
 import io.varve.transport.ExchangeFrame;
+import io.varve.transport.GrpcConnections;
+import io.varve.transport.SlowMessages;
 
 /**
  * A stream that another node has opened. Its frames are decoded and checked on the connection's event loop, and then passed to the inbox's loop.
@@ -17,15 +19,18 @@ final class InboundCall extends ServerCall.Listener<ExchangeFrame> implements Pe
 
     private final ServerCall<ExchangeFrame, ExchangeResponse> call;
     private final PeerTransport.Inbox inbox;
+    private final int windowBytes;
     private final long id;
     private boolean closed; // on the inbox's loop
 
-    InboundCall(ServerCall<ExchangeFrame, ExchangeResponse> call, PeerTransport.Inbox inbox, int framesAhead) {
+    InboundCall(ServerCall<ExchangeFrame, ExchangeResponse> call, PeerTransport.Inbox inbox, PushSettings settings) {
         this.call = call;
         this.inbox = inbox;
         call.sendHeaders(new Metadata());
-        call.request(framesAhead);
+        this.windowBytes = settings.inboundWindowBytes();
+        call.request(settings.framesAhead());
         this.id = inbox.opened(this); // from here on the inbox may end it at any moment
+        SlowMessages.watch(() -> inbox.arriving(id));
     }
 
     // ---- on the connection's event loop
@@ -42,6 +47,7 @@ final class InboundCall extends ServerCall.Listener<ExchangeFrame> implements Pe
         }
         if (frame instanceof PeerFrame.Hello hello) {
             CertifiedNode.require(hello.nodeId());
+            GrpcConnections.widen(call, windowBytes);
         }
         inbox.arrived(id, frame);
     }

@@ -76,6 +76,11 @@ final class InboxShell implements InboxPort, PeerTransport.Inbox {
     }
 
     @Override
+    public void arriving(long id) {
+        loop.post(() -> inbox.arriving(id));
+    }
+
+    @Override
     public void arrived(long id, PeerFrame frame) {
         loop.post(() -> {
             PeerTransport.Inbound stream = streams.get(id);

@@ -280,6 +280,7 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
         long now = loop.nowNanos();
         if (now - notifiedNanos >= NOTIFY_INTERVAL_NANOS) {
             notifiedNanos = now;
+            dependencies.loops().progress(peer, now).windowFactor = link.windowFactor();
             dependencies.loops().linkHeard(peer);
         }
     }

@@ -11,7 +11,7 @@ import io.varve.transport.ExchangeFrame;
 
 /** {@code varve.internal.v1.PeerService}. <i>Thread-safe.</i> */
 record PeerGrpcService(
-        MethodDescriptor<ExchangeFrame, ExchangeResponse> method, PeerTransport.Inbox inbox, int framesAhead)
+        MethodDescriptor<ExchangeFrame, ExchangeResponse> method, PeerTransport.Inbox inbox, PushSettings settings)
         implements BindableService {
 
     @Override
@@ -22,7 +22,7 @@ record PeerGrpcService(
                 .addMethod(method)
                 .build();
         return ServerServiceDefinition.builder(service)
-                .addMethod(method, (call, headers) -> new InboundCall(call, inbox, framesAhead))
+                .addMethod(method, (call, headers) -> new InboundCall(call, inbox, settings))
                 .build();
     }
 }

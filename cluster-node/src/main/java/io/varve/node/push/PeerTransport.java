@@ -63,6 +63,9 @@ public interface PeerTransport extends Loop.Factory {
         /** Returns the id that identifies the stream in later calls. */
         long opened(Inbound stream);
 
+        /** Reports further bytes of a frame that takes long to arrive. */
+        void arriving(long id);
+
         void arrived(long id, PeerFrame frame);
 
         void gone(long id);

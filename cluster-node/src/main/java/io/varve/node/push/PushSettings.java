@@ -43,6 +43,22 @@ public record PushSettings(
                 ChannelSettings.forMessagesUpTo(HEAD_BYTES, userAgent));
     }
 
+    /** Returns these settings with each timeout multiplied by the factor. */
+    public PushSettings scaled(double factor) {
+        return new PushSettings(
+                new LinkSettings(link.times().scaled(factor), link.limits()),
+                inbox.scaled(factor),
+                maxPayloadBytes,
+                tickMillis,
+                framesAhead,
+                channels);
+    }
+
+    /** Returns the HTTP/2 window of an inbound stream. It is renewed when half is used, and must not bind before the sender's own limit does. */
+    int inboundWindowBytes() {
+        return Math.toIntExact(2 * link.limits().streamInFlightBytes());
+    }
+
     /** Returns the largest message that the peer listener must accept. */
     public static int maxMessageBytes(int maxBatchBytes) {
         return Math.max(maxBatchBytes, LinkSettings.DEFAULT.limits().frameBytes()) + HEAD_BYTES;

@@ -67,6 +67,27 @@ public final class GrpcConnections extends ServerTransportFilter {
         }
     }
 
+    /** Raises the flow-control windows of a call that has a connection to itself. It must run on the connection's event loop. */
+    public static void widen(ServerCall<?, ?> call, int windowBytes) {
+        Channel channel = call.getAttributes().get(CHANNEL);
+        Http2ConnectionHandler handler =
+                channel == null ? null : channel.pipeline().get(Http2ConnectionHandler.class);
+        if (handler == null) {
+            return;
+        }
+        Http2LocalFlowController flow = handler.connection().local().flowController();
+        Http2StreamVisitor widen = stream -> {
+            flow.incrementWindowSize(stream, Math.max(0, windowBytes - flow.initialWindowSize(stream)));
+            return true;
+        };
+        try {
+            widen.visit(handler.connection().connectionStream());
+            handler.connection().forEachActiveStream(widen);
+        } catch (Http2Exception e) {
+            throw new IllegalStateException("could not raise a flow-control window to " + windowBytes + " bytes", e);
+        }
+    }
+
     /** Called for each accepted connection, before gRPC adds its handlers. */
     void watch(Channel channel) {
         List<SocketAddress> addresses = Arrays.asList(channel.localAddress(), channel.remoteAddress());

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.transport;
 
+import io.grpc.Attributes;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.ProtocolNegotiationEvent;
@@ -91,7 +93,11 @@ final class PeerNegotiator implements ProtocolNegotiator {
                 ctx.pipeline().addAfter(ctx.name(), null, new DataFrameSplitter(true, LargeFrames.FRAME_BYTES));
                 ctx.pipeline().addAfter(ctx.name(), null, new PrefaceGuard());
             }
-            ctx.fireUserEventTriggered(Objects.requireNonNull(begin));
+            Attributes attributes =
+                    InternalProtocolNegotiationEvent.getAttributes(Objects.requireNonNull(begin)).toBuilder()
+                            .set(GrpcConnections.CHANNEL, ctx.channel())
+                            .build();
+            ctx.fireUserEventTriggered(InternalProtocolNegotiationEvent.withAttributes(begin, attributes));
             if (withTls) {
                 tls.revocations().watch(ctx.channel());
             }

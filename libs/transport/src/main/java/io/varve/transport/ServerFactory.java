@@ -84,6 +84,7 @@ public final class ServerFactory {
         return builder(address)
                 .channelFactory(loops.serverSockets(socket, accepted -> {}))
                 .withChildOption(ChannelOption.RECVBUF_ALLOCATOR, LargeFrames.reads())
+                .addStreamTracerFactory(SlowMessages.FACTORY)
                 .protocolNegotiator(new PeerNegotiator(tls))
                 .intercept(new CertifiedNode())
                 .fallbackHandlerRegistry(services)

@@ -58,5 +58,19 @@ public record RaftSettings(
 
         public static final Tuning DEFAULT =
                 new Tuning(Duration.ofMillis(300), Duration.ofMillis(600), Duration.ofMinutes(10), 20_000, 256L << 20);
+
+        /** An election also follows the crash of a leader, which needs no long timeout to be certain. */
+        private static final int FACTOR_MAX = 10;
+
+        /** Returns this tuning with the election timeouts multiplied by the factor, or by at most ten. */
+        public Tuning scaled(double factor) {
+            double bounded = Math.min(factor, FACTOR_MAX);
+            return new Tuning(
+                    Duration.ofMillis((long) (bounded * electionTimeoutMin.toMillis())),
+                    Duration.ofMillis((long) (bounded * electionTimeoutMax.toMillis())),
+                    snapshotInterval,
+                    snapshotThresholdEntries,
+                    freeSpaceMinBytes);
+        }
     }
 }

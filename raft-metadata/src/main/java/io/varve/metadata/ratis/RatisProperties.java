@@ -52,7 +52,8 @@ final class RatisProperties {
         // A sole voter need not wait. Otherwise the other voters need time to start their election timers.
         Rpc.setFirstElectionTimeoutMin(p, millis(sole ? 1 : 100));
         Rpc.setFirstElectionTimeoutMax(p, millis(sole ? 2 : 300));
-        Rpc.setRequestTimeout(p, millis(2_000));
+        Rpc.setRequestTimeout(
+                p, millis(Math.max(2_000, 2 * tuning.electionTimeoutMax().toMillis())));
         Rpc.setSlownessTimeout(p, millis(30_000));
         // The default of 10 s would be an outage of 10 s after a blip of the network.
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(p, millis(2_000));

@@ -433,6 +433,11 @@ final class FollowerSession {
         return stage == Stage.STREAM && epoch.acks.countedEndOffset(node) >= epoch.log.stagedEndOffset();
     }
 
+    /** Returns the most that this follower may have in flight (P58). */
+    long windowBytes() {
+        return (long) progress.windowFactor * epoch.bounds.windowBytes();
+    }
+
     boolean isStreaming() {
         return stage == Stage.STREAM;
     }

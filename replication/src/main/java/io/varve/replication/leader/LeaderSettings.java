@@ -4,7 +4,7 @@ package io.varve.replication.leader;
 /**
  * A leader's limits and timeouts. <i>Immutable.</i>
  *
- * @param windowBytes the most that one follower may have in flight; a single append may exceed it
+ * @param windowBytes the most that one follower may have in flight on a short link; a single append may exceed it
  * @param appendBytesMax the maximum size of one append, unless a single batch is larger
  * @param uncommittedBytesMax appends with acks=all are rejected while this many bytes of the epoch are uncommitted
  * @param lagNanosMax how long an ISR member may be behind before it is removed (P23), like Kafka's {@code replica.lag.time.max.ms}
@@ -62,5 +62,18 @@ public record LeaderSettings(
                 || proposalTimeoutNanos < 1) {
             throw new IllegalArgumentException("a limit is zero or negative");
         }
+    }
+
+    /** Returns these settings with each timeout multiplied by the factor. */
+    public LeaderSettings scaled(double factor) {
+        return new LeaderSettings(
+                windowBytes,
+                appendBytesMax,
+                uncommittedBytesMax,
+                (long) (factor * lagNanosMax),
+                (long) (factor * flushStallNanos),
+                steadiness,
+                (long) (factor * openTimeoutNanos),
+                (long) (factor * proposalTimeoutNanos));
     }
 }

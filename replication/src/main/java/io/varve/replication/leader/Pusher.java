@@ -148,7 +148,7 @@ final class Pusher {
     }
 
     private boolean hasRoom() {
-        return inFlight.isEmpty() || inFlight.bytes() < epoch.bounds.windowBytes();
+        return inFlight.isEmpty() || inFlight.bytes() < follower.windowBytes();
     }
 
     /** Returns whether it sent an append. */
@@ -260,7 +260,7 @@ final class Pusher {
     }
 
     private long roomBytes() {
-        long room = Math.min(epoch.bounds.appendBytesMax(), epoch.bounds.windowBytes() - inFlight.bytes());
+        long room = Math.min(epoch.bounds.appendBytesMax(), follower.windowBytes() - inFlight.bytes());
         return Math.max(
                 1, isThrottled() ? Math.min(room, catchUpPace.bytesPerSecond() / THROTTLED_APPENDS_PER_SECOND) : room);
     }

@@ -28,6 +28,7 @@ final class InboundStream implements PeerReplies {
     private final Map<LogId, Integer> acks = new LinkedHashMap<>();
     private List<ReplicaMessage.ToLeader> answers = new ArrayList<>();
     private PeerFrame.@Nullable PulseAnswer heartbeat;
+    private PeerFrame.@Nullable PulseAnswer lastHeartbeat;
     private boolean open = true;
     private boolean overflowed;
 
@@ -64,7 +65,13 @@ final class InboundStream implements PeerReplies {
 
     /** Queues the response to a heartbeat. One response covers all heartbeats of a turn. */
     void heartbeat(long sentNanos) {
-        heartbeat = new PeerFrame.PulseAnswer(sentNanos);
+        lastHeartbeat = new PeerFrame.PulseAnswer(sentNanos);
+        repeatHeartbeat();
+    }
+
+    /** Queues the response to the latest heartbeat again. */
+    void repeatHeartbeat() {
+        heartbeat = lastHeartbeat;
         markHasOutput.accept(this);
     }
 

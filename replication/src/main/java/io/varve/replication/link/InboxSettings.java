@@ -19,4 +19,15 @@ public record InboxSettings(
         int streamsPerPeerMax,
         int answersMax) {
     public static final InboxSettings DEFAULT = new InboxSettings(500_000_000, 4096, 2_000_000_000L, 256, 8, 1 << 16);
+
+    /** Returns these settings with each timeout multiplied by the factor. */
+    public InboxSettings scaled(double factor) {
+        return new InboxSettings(
+                (long) (factor * parkNanos),
+                parkedMax,
+                (long) (factor * handshakeTimeoutNanos),
+                pendingHandshakesMax,
+                streamsPerPeerMax,
+                answersMax);
+    }
 }

@@ -33,9 +33,16 @@ final class LaneQueue {
     private int queuedMessages;
     private long inFlightBytes;
     private int inFlightCount;
+    private long partitionWindowBytes;
 
     LaneQueue(LinkSettings.Limits limits) {
         this.limits = limits;
+        this.partitionWindowBytes = limits.partitionInFlightBytes();
+    }
+
+    /** Sets a partition's limit to this multiple of the smallest. A waiting partition notices it with its next response. */
+    void scaleWindow(int factor) {
+        partitionWindowBytes = factor * limits.partitionInFlightBytes();
     }
 
     /** Returns the queued bytes, including the overhead of each message. */
@@ -114,7 +121,7 @@ final class LaneQueue {
                 throw new InvariantException("a partition with nothing to send is scheduled on a stream (I26)");
             }
             long payload = payloadBytes(head);
-            if (!hasCredit(lane.inFlightBytes(), payload, limits.partitionInFlightBytes())) {
+            if (!hasCredit(lane.inFlightBytes(), payload, partitionWindowBytes)) {
                 unschedule(lane);
                 lane.state = Lane.State.NO_CREDIT;
                 continue;
@@ -240,7 +247,7 @@ final class LaneQueue {
         if (payloadBytes(head) == 0) {
             lane.state = Lane.State.IMMEDIATE;
             immediate.addLast(lane);
-        } else if (hasCredit(lane.inFlightBytes(), payloadBytes(head), limits.partitionInFlightBytes())) {
+        } else if (hasCredit(lane.inFlightBytes(), payloadBytes(head), partitionWindowBytes)) {
             lane.state = Lane.State.ROUND;
             round.addLast(lane);
         } else {
@@ -256,12 +263,13 @@ final class LaneQueue {
 
     /** Checks I26. */
     private void check(Lane lane) {
-        boolean partitionHolds = lane.inFlightBytes() <= limits.partitionInFlightBytes() || lane.inFlightCount() == 1;
+        long partitionMaxBytes = limits.windowFactorMax() * limits.partitionInFlightBytes();
+        boolean partitionHolds = lane.inFlightBytes() <= partitionMaxBytes || lane.inFlightCount() == 1;
         boolean streamHolds = inFlightBytes <= limits.streamInFlightBytes() || inFlightCount == 1;
         if (!partitionHolds || !streamHolds || inFlightBytes < 0 || inFlightCount < 0 || queuedBytes < 0) {
             throw new InvariantException(lane.inFlightBytes() + " bytes of a partition and " + inFlightBytes
-                    + " bytes of the stream are in flight, but the limits are " + limits.partitionInFlightBytes()
-                    + " and " + limits.streamInFlightBytes() + "; " + queuedBytes + " bytes are queued (I26)");
+                    + " bytes of the stream are in flight, but the limits are " + partitionMaxBytes + " and "
+                    + limits.streamInFlightBytes() + "; " + queuedBytes + " bytes are queued (I26)");
         }
     }
 }

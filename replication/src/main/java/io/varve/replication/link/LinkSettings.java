@@ -10,7 +10,7 @@ public record LinkSettings(Times times, Limits limits) {
      *
      * @param heartbeatIntervalNanos the interval between heartbeats
      * @param heartbeatTimeoutNanos the time after which an unanswered heartbeat means that the link is broken
-     * @param bulkTimeoutNanos the same for the bulk streams, on which a heartbeat queues behind data
+     * @param bulkTimeoutNanos the same for a bulk stream that has no other response, because its heartbeats queue behind data
      * @param handshakeTimeoutNanos the time within which all three streams must connect and complete their handshake
      * @param backoffMinNanos the backoff before the second attempt, which doubles with each failure
      * @param jitterNanos added to every backoff, so that nodes do not reconnect in step; the creator of the link chooses it at random
@@ -27,6 +27,18 @@ public record LinkSettings(Times times, Limits limits) {
         public static final Times DEFAULT =
                 new Times(500 * MILLI, 2_000 * MILLI, 6_000 * MILLI, 2_000 * MILLI, 50 * MILLI, 1_000 * MILLI, 0);
 
+        /** Returns these times with each timeout multiplied by the factor. */
+        public Times scaled(double factor) {
+            return new Times(
+                    heartbeatIntervalNanos,
+                    (long) (factor * heartbeatTimeoutNanos),
+                    (long) (factor * bulkTimeoutNanos),
+                    (long) (factor * handshakeTimeoutNanos),
+                    backoffMinNanos,
+                    backoffMaxNanos,
+                    jitterNanos);
+        }
+
         public Times withJitterNanos(long nanos) {
             return new Times(
                     heartbeatIntervalNanos,
@@ -42,7 +54,7 @@ public record LinkSettings(Times times, Limits limits) {
     /**
      * The size limits of a link.
      *
-     * @param partitionInFlightBytes the unacknowledged bytes of one partition on one stream; a single larger message is sent alone
+     * @param partitionInFlightBytes the unacknowledged bytes of one partition on one stream of a short link; a single larger message is sent alone
      * @param streamInFlightBytes the same for all partitions together
      * @param frameBytes the size of a frame, unless it has a single larger message; also how much may be written ahead of the transport
      * @param quantumBytes the bytes that a partition may send in one turn of the round robin
@@ -64,6 +76,11 @@ public record LinkSettings(Times times, Limits limits) {
                 throw new IllegalArgumentException(
                         "a link's quantum (" + quantumBytes + ") and frame size (" + frameBytes + ") must be positive");
             }
+        }
+
+        /** Returns how far a partition's limit may grow on a long link. A stalled partition must leave a quarter of the stream to the others. */
+        int windowFactorMax() {
+            return (int) Math.max(1, Math.min(Integer.MAX_VALUE, streamInFlightBytes / 4 * 3 / partitionInFlightBytes));
         }
 
         public Limits withStreamInFlightBytes(long bytes) {

@@ -10,6 +10,7 @@ final class OutboundStream {
     long streamId;
     long aheadBytes; // written since the transport was last writable
     boolean isProbed; // whether a heartbeat is unanswered; only for bulk streams
+    long heardNanos; // when the last frame arrived
     long probeNanos; // when the last heartbeat was written
 
     OutboundStream(PeerStream kind) {

@@ -105,6 +105,14 @@ public final class PeerInbox {
         }
     }
 
+    /** Called while a frame arrives slowly. The response shows its sender that the stream makes progress (P64). */
+    public void arriving(long inboundId) {
+        InboundStream stream = streams.get(inboundId);
+        if (stream != null && stream.hello != null && stream.hello.kind() != PeerStream.CONTROL) {
+            stream.repeatHeartbeat();
+        }
+    }
+
     /** Handles a frame, and takes ownership of it. */
     public void onFrame(long inboundId, PeerFrame frame, long nowNanos) {
         InboundStream stream = streams.get(inboundId);

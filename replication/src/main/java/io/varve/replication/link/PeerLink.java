@@ -34,6 +34,7 @@ public final class PeerLink {
     private final OutboundStream[] streams = new OutboundStream[KINDS.length];
     private final LaneQueue[] queues = new LaneQueue[BULK.length];
     private final LinkHeartbeats heartbeats;
+    private final LinkDistance distance = new LinkDistance();
     private long ownBrokerEpoch = -1;
     private long targetBrokerEpoch = -1;
     private @Nullable UUID peerIncarnation; // as reported in the current connection attempt
@@ -194,10 +195,13 @@ public final class PeerLink {
         OutboundStream stream = streams[kind.ordinal()];
         if (!stream.isCurrent(streamId)) {
             frame.release();
-        } else if (stream.state == StreamState.GREETING && frame instanceof PeerFrame.HelloAnswer answer) {
+            return;
+        }
+        stream.heardNanos = nowNanos;
+        if (stream.state == StreamState.GREETING && frame instanceof PeerFrame.HelloAnswer answer) {
             onHelloAnswer(stream, answer, nowNanos);
         } else if (stream.state == StreamState.UP && frame instanceof PeerFrame.PulseAnswer answer) {
-            heartbeatAnswered(stream, answer);
+            heartbeatAnswered(stream, answer, nowNanos);
         } else if (stream.state == StreamState.UP
                 && frame instanceof PeerFrame.Messages messages
                 && messages.messages().stream().allMatch(ReplicaMessage.ToLeader.class::isInstance)) {
@@ -211,12 +215,16 @@ public final class PeerLink {
         }
     }
 
-    private void heartbeatAnswered(OutboundStream stream, PeerFrame.PulseAnswer answer) {
+    private void heartbeatAnswered(OutboundStream stream, PeerFrame.PulseAnswer answer, long nowNanos) {
         if (stream.kind != PeerStream.CONTROL) {
             stream.isProbed &= stream.probeNanos != answer.sentNanos();
             return;
         }
         heartbeats.answered(answer.sentNanos());
+        distance.answered(answer.sentNanos(), nowNanos);
+        for (LaneQueue queue : queues) {
+            queue.scaleWindow(windowFactor());
+        }
         failures = 0;
         if (up) {
             port.linkHeard();
@@ -279,7 +287,8 @@ public final class PeerLink {
         }
         for (PeerStream kind : BULK) {
             OutboundStream stream = streams[kind.ordinal()];
-            if (up && stream.isProbed && nowNanos - stream.probeNanos >= times.bulkTimeoutNanos()) {
+            long silentNanos = Math.min(nowNanos - stream.probeNanos, nowNanos - stream.heardNanos);
+            if (up && stream.isProbed && silentNanos >= times.bulkTimeoutNanos()) {
                 end(
                         "node " + peerNodeId + " did not answer a heartbeat on the " + kind + " stream for "
                                 + millis(times.bulkTimeoutNanos()),
@@ -381,6 +390,11 @@ public final class PeerLink {
 
     public boolean isUp() {
         return up;
+    }
+
+    /** Returns how many times the smallest window a partition may have in flight on this link. */
+    public int windowFactor() {
+        return distance.windowFactor(settings.limits());
     }
 
     /** Why the link went down, or why the last attempt failed; empty while it is up, and before the first attempt has ended. */

@@ -6,10 +6,11 @@ import java.util.Map;
 
 /** What all leaders of a node share for pushing to their followers. <i>Thread-safe.</i> */
 public final class NodePush {
-    /** When a node last acknowledged a write and a flush, of any partition (P23). */
+    /** When a node last acknowledged a write and a flush, of any partition (P23), and the window that its link needs (P58). */
     public static final class Progress {
         public volatile long writeNanos; // volatile: the leaders of all loops write and read it
         public volatile long flushNanos; // volatile: as above
+        public volatile int windowFactor = 1; // volatile: the link's loop writes it
 
         private Progress(long nowNanos) {
             writeNanos = nowNanos;

@@ -320,6 +320,20 @@ class FollowerSessionTest extends LeaderFixture {
     }
 
     @Test
+    void shouldPushMoreOverALongLink() { // P58
+        limit(100, 1, DEFAULT.uncommittedBytesMax());
+        stage.push().progress(3, 0).windowFactor = 4;
+        stage.lead(List.of(1, 2, 3)).links(2, 3).streams(2, 0).streams(3, 0);
+
+        for (int i = 0; i < 20; i++) {
+            stage.append(1);
+        }
+
+        assertThat(stage.view(2).inFlightBytes()).isBetween(100L, 199L);
+        assertThat(stage.view(3).inFlightBytes()).isBetween(400L, 499L);
+    }
+
+    @Test
     void shouldRefuseAppendsWhileTooMuchIsNotCommitted() {
         limit(DEFAULT.windowBytes(), DEFAULT.appendBytesMax(), 100);
         stage.lead(List.of(1, 2)).links(2).streams(2, 0);

@@ -82,6 +82,18 @@ class PeerInboxTest implements InboxPort {
     }
 
     @Test
+    void shouldRepeatItsLastHeartbeatResponseWhileAFrameArrivesSlowly() { // P64
+        greet(1, hello(PeerStream.CATCH_UP, 1));
+        inbox.onFrame(1, new PeerFrame.Pulse(7, List.of()), now);
+        inbox.endOfTurn(now);
+
+        inbox.arriving(1);
+        inbox.endOfTurn(now);
+
+        assertThat(written.get(1L)).endsWith(new PeerFrame.PulseAnswer(7), new PeerFrame.PulseAnswer(7));
+    }
+
+    @Test
     void shouldRefuseEverybodyUntilThisNodeIsRegistered() {
         inbox = new PeerInbox(TWO, SETTINGS, this);
         assertThat(greet(1, hello(PeerStream.DATA, 1)).verdict()).isEqualTo(HelloVerdict.OTHER_INCARNATION);

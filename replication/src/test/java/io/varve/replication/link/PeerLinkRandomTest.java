@@ -240,7 +240,8 @@ class PeerLinkRandomTest {
             if (frame instanceof PeerFrame.Messages messages) {
                 long largest = 0;
                 for (ReplicaMessage message : messages.messages()) {
-                    leaders.written(message, settings.limits().partitionInFlightBytes());
+                    leaders.written(
+                            message, link.windowFactor() * settings.limits().partitionInFlightBytes());
                     pipe.aheadBytes += LaneQueue.costBytes(message);
                     largest = Math.max(largest, LaneQueue.costBytes(message));
                 }

@@ -21,6 +21,8 @@ import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class PeerLinkTest {
     private static final LinkSettings SETTINGS = new LinkSettings(
@@ -28,7 +30,7 @@ class PeerLinkTest {
             new LinkSettings.Limits(4_000, 10_000, 2_000, 1_000, 40_000, 1_000));
 
     private final RecordingLinkPort port = new RecordingLinkPort();
-    private final PeerLink link = new PeerLink(ONE, 2, SETTINGS, port);
+    private PeerLink link = new PeerLink(ONE, 2, SETTINGS, port);
     private long now = 1_000;
 
     @AfterEach
@@ -213,6 +215,40 @@ class PeerLinkTest {
         }
         assertThat(now - start).isEqualTo(6_000 * MILLI);
         assertThat(port.said).last().asString().contains("DATA");
+    }
+
+    @Test
+    void shouldKeepALinkWhoseBulkHeartbeatsWaitBehindDataThatIsArriving() {
+        up();
+        for (int i = 0; i < 200; i++) {
+            link.tick(now);
+            answerPulse();
+            for (PeerStream kind : List.of(PeerStream.DATA, PeerStream.CATCH_UP)) {
+                link.onFrame(kind, port.id(kind), new PeerFrame.PulseAnswer(0), now);
+            }
+            now += 100 * MILLI;
+        }
+
+        assertThat(link.isUp()).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 1", "10, 2", "60, 3"})
+    void shouldGrowAPartitionsWindowWithTheRoundTripToThreeQuartersOfTheStreams(int millis, int factor) { // P58
+        var limits = new LinkSettings.Limits(1_000, 4_000, 100_000, 1_000, 40_000, 1_000);
+        link = new PeerLink(ONE, 2, new LinkSettings(SETTINGS.times(), limits), port);
+        up();
+        link.endOfTurn(now);
+        now += millis * MILLI;
+        answerPulse();
+
+        for (int i = 0; i < 10; i++) {
+            link.send(PeerStream.DATA, append(1, 1, i, 900), now);
+        }
+        link.endOfTurn(now);
+
+        assertThat(link.windowFactor()).isEqualTo(factor);
+        assertThat(link.inFlightBytes(PeerStream.DATA)).isBetween(factor * 900L, factor * 1_000L);
     }
 
     @Test
