@@ -171,6 +171,17 @@ class LauncherMemoryTest {
         assertThat(run().lines()).noneMatch(option -> option.contains("MinHeapFreeRatio"));
     }
 
+    @Test
+    void aNodeUsesG1UnlessTheUserNamesACollectorAnywhere() throws Exception {
+        assertThat(run().lines()).contains("-XX:+UseG1GC");
+
+        for (String name : List.of("VARVE_JAVA_OPTS_NODE", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS")) {
+            variables.put(name, "-XX:+UseZGC");
+            assertThat(run().lines()).as(name).doesNotContain("-XX:+UseG1GC");
+            variables.remove(name);
+        }
+    }
+
     private void assertLimits(String heap, String direct) throws IOException, InterruptedException {
         Run run = run();
         assertThat(List.of(run.last("-Xmx"), run.last("-XX:MaxDirectMemorySize=")))
