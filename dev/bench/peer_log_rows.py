@@ -118,10 +118,10 @@ ROWS = {
     ),
     "default": Row("Produce 1 KiB records, each client's defaults", THROUGHPUT, "produce", bare="flushed"),
     "lz4": Row(
-        "Produce log lines with lz4, batches of 256 KiB, Kafka's client on both",
+        "Produce log lines with lz4, batches of 128 KiB, Kafka's client on both",
         THROUGHPUT,
         "produce",
-        TUNED | {"codec": "lz4"},
+        TUNED | {"codec": "lz4", "batch": 128 << 10},
         client="shared",
         bare="lz4",
         warm_up=12,  # The client compiles its compression code during the first system's turn.

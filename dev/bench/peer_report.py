@@ -35,9 +35,11 @@ FIGURES = {
     "per_second": "transactions/s",
     "per_transaction": "node CPU, ms per transaction",
     "records/s": "records/s",
+    "undelayed": "MiB/s without the delay",
+    "share": "% of that",
     **peer_queues.FIGURES,
 }
-HIGHER_IS_BETTER = {"MiB/s", "young", "per_second", "records/s"}
+HIGHER_IS_BETTER = {"MiB/s", "young", "per_second", "records/s", "undelayed", "share"}
 NOT_COMPARED = {"disk", "repeats", "lost_acks"}
 NOT_DRAWN = {"client", "machine", "client_per_record", "machine_per_record", "serving", "young_nodes", *NOT_COMPARED}
 
@@ -108,8 +110,8 @@ class Report:
         title = layout.title
         for figure in layout.figures:
             ours, kafka = self.compared(row, figure)
-            varve, shared, bare, rabbit = (
-                self.runs[row, figure, name] for name in ("varve", "shared", "bare", "rabbit")
+            varve, shared, bare, rabbit, tuned = (
+                self.runs[row, figure, name] for name in ("varve", "shared", "bare", "rabbit", "kafka-tuned")
             )
             before = self.runs[row, figure, f"{layout.client}-before"]
             ahead = [] if figure in NOT_COMPARED else leads(figure, ours, kafka)
@@ -118,6 +120,8 @@ class Report:
                 "Kafka": spread(kafka.values()),
                 "ratio": ratio_with_spread(ours, kafka) if ahead else "",
                 "Varve ahead": f"{sum(ahead)} of {len(ahead)}" if ahead else "",
+                "tuned Kafka": spread(tuned.values()),
+                "ratio to tuned": ratio_with_spread(ours, tuned),
                 "before": spread(before.values()),
                 "ratio to before": ratio_with_spread(ours, before),
                 "Kafka's client on Varve": "" if shared is ours else spread(shared.values()),

@@ -141,7 +141,7 @@ def fetch_kafka():
     tool("KafkaCommands")  # builds the load generators before any node runs
 
 
-def kafka_cluster(directory, port, compaction_check_millis):
+def kafka_cluster(directory, port, compaction_check_millis, overrides=lambda node: {}):
     voters = ",".join(f"{i}@127.0.0.1:{port + 10 + i}" for i in (1, 2, 3))
     commands = []
     for i in (1, 2, 3):
@@ -163,6 +163,7 @@ log.segment.delete.delay.ms=100
 log.initial.task.delay.ms=1000
 log.cleaner.backoff.ms={compaction_check_millis}
 """)
+            settings.writelines(f"{name}={value}\n" for name, value in overrides(i).items())
         run([*KAFKA_JAVA, "-XX:TieredStopAtLevel=1", "kafka.tools.StorageTool", "format", "-t", "AAAAAAAAAAAAAAAAAAAAAQ", "-c", f"{home}/server.properties"])
         commands.append(([*KAFKA_JAVA, "kafka.Kafka", f"{home}/server.properties"], home, f"{home}/log"))
     return Cluster(commands), ",".join(f"127.0.0.1:{port + i}" for i in (1, 2, 3))

@@ -17,6 +17,8 @@ class Fault:
     diagnosed: bool = True  # whether health must say no, and name a victim
     ask_locally: bool = False  # whether health is asked on a victim's own machine, which clients cannot reach
     steady: bool = False  # whether the nodes must keep their roles
+    harmless: bool = False  # whether health must say yes, without any mark, fence or election
+    progresses: bool = False  # whether no node may stall, and no link time out
     flaps: bool = False  # whether it lasts for 4 s of every 9
     seconds: int | None = None  # a fixed duration
     needs: str = ""  # what the nodes must be started with
@@ -55,7 +57,7 @@ LARGE = "meta length > 1400"
 
 # Faults of the controller alternate with others, because a new controller forgets how often a node was marked.
 FAULTS = {
-    "none": Fault(lambda machines: None, "", diagnosed=False, steady=True),
+    "none": Fault(lambda machines: None, "", diagnosed=False, steady=True, harmless=True),
     "hung-disk-of-controller": Fault(freeze(), "c"),
     "large-packets-of-node": Fault(cut_from_peers(LARGE)),
     "data-port-of-controller": Fault(block_peer_port, "c"),
@@ -80,5 +82,9 @@ FAULTS = {
     "stuck-network-loop": Fault(suspend("network-loop-.*"), silent=True, seconds=60, needs="debugger"),
     "stuck-controller": Fault(suspend("controller"), "c", needs="debugger"),
     "stuck-log-io": Fault(suspend("io.varve.storage.segment.LogWriter", "writeGroup"), needs="debugger"),
+    "three-sites": Fault(Machines.add_load, "", diagnosed=False, steady=True, harmless=True, needs="sites"),
+    "site-of-controller": Fault(isolate(), "c", silent=True, ask_locally=True, seconds=45, needs="sites"),
+    "site-of-node": Fault(isolate(), silent=True, ask_locally=True, seconds=45, needs="sites"),
     "everything": Fault(cut_everything, "", prompt=0, ask_locally=True),
+    "slow-catch-up": Fault(Machines.catch_up_slowly, diagnosed=False, progresses=True, seconds=45),
 }

@@ -4,11 +4,14 @@
 import contextlib
 import ctypes
 import os
+import random
+import socket
 import subprocess
 import sys
 from collections.abc import Iterable
 from pathlib import Path
 
+import latency
 from cluster import OFFSETS, VarveCluster
 
 CLIENTS = 0  # the machine of this script and of the load
@@ -16,6 +19,8 @@ FIRST_PORT = 7000
 DEBUG_PORT = FIRST_PORT + 9
 PEER_PORT, RAFT_PORT = FIRST_PORT + OFFSETS["peer"], FIRST_PORT + OFFSETS["raft"]
 C1_ONLY = "-XX:TieredStopAtLevel=1"
+# The round trips between three sites, in seconds. Each packet is later by up to the jitter.
+ROUND_TRIPS, JITTER = {(1, 2): 0.020, (1, 3): 0.060, (2, 3): 0.070}, 0.005
 CLONE_NEWNS, CLONE_NEWNET = 0x20000, 0x40000000
 
 # It runs when its input ends, and so also after a SIGKILL of the script. It thaws first, because a process that waits
@@ -63,6 +68,8 @@ class Machines(VarveCluster):
         self.ips = {CLIENTS: "192.0.2.254"} | {node: f"192.0.2.{node}" for node in self.nodes}
         self.repairs = contextlib.ExitStack()  # Closing it ends the current fault.
         self.debugger: list[str] = []
+        self.launcher = ""
+        self.network = contextlib.ExitStack()
         directory.mkdir()
         self.cleaner = subprocess.Popen(
             ["sh", "-c", CLEAN_UP, "clean-up", *(f"n{node}" for node in self.nodes)],
@@ -76,6 +83,7 @@ class Machines(VarveCluster):
     def close(self) -> None:
         self.cleaner.communicate()
         self.kill()
+        self.network.close()
 
     def on(self, machine: int) -> list[str]:
         """Returns the prefix that runs a command on this machine."""
@@ -100,6 +108,8 @@ class Machines(VarveCluster):
         settings = super().settings(node)
         settings["storage.directories"] = [str(self.disk(node, "data") / "data")]
         settings["peer.advertised"] = self.address(node, "peer")
+        if "sites" in self.needs:
+            settings["node.rack"] = f"site-{self.site(node)}"
         if "raft" in self.disks:
             settings["raft.directory"] = str(self.disk(node, "raft") / "raft")
         if self.certificates:
@@ -124,9 +134,54 @@ class Machines(VarveCluster):
                 disk.mkdir(parents=True)
                 run("mkfs.ext4", "-q", "-E", "lazy_journal_init", f"{disk}.image", "32G")
                 run("mount", "-o", "loop,noinit_itable", f"{disk}.image", disk)
+        if "sites" in self.needs:
+            self.separate_sites()
         self.launch(launcher)
 
+    def site(self, node: int) -> int:
+        return (node - 1) % 3 + 1
+
+    def separate_sites(self) -> None:
+        """Delays all packets between nodes of different sites. The clients stay close to every node."""
+        devices = {node: latency.open_device(f"far{node}") for node in self.nodes}
+        for node, device in devices.items():
+            self.network.callback(os.close, device)
+            run("ip", "link", "set", f"far{node}", "netns", f"n{node}")
+            routes = [f"route add {self.ips[other]} dev far{node} src {self.ips[node]}" for other in self.others(node)]
+            run(*self.on(node), "ip", "-batch", "-", text="\n".join([f"link set far{node} mtu 9000 up", *routes, ""]))
+        nodes = {socket.inet_aton(self.ips[node]): node for node in self.nodes}
+
+        def route(device: int, packet: bytes) -> tuple[int, bytes, float]:
+            ends = [nodes.get(packet[at : at + 4], 1) for at in (12, 16)]
+            round_trip = ROUND_TRIPS.get(tuple(sorted(map(self.site, ends))), 0)
+            return devices[ends[1]], packet, round_trip and round_trip / 2 + random.uniform(0, JITTER)
+
+        self.network.callback(latency.start_carrier(list(devices.values()), route).kill)
+
+    def produce(self, *options: object) -> subprocess.Popen:
+        """Starts a producer of 1 KiB records on a topic of its own."""
+        command = [self.launcher, "bench", "produce", "--bootstrap", self.servers("grpc"), *map(str, options)]
+        command += ["--ca", str(self.certificates / "ca.crt")] if self.certificates else []
+        return subprocess.Popen(command, stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+
+    def add_load(self) -> None:
+        producer = self.produce("--topic", "load", "--partitions", 6, "--rate", 5000, "--duration", "1h")
+        self.repairs.callback(producer.wait)
+        self.repairs.callback(producer.terminate)
+
+    def catch_up_slowly(self, node: int) -> None:
+        """Lets a node miss 40 MB, and fetch them at 2 Mbit/s."""
+        backlog = ("--topic", "backlog", "--partitions", 3, "--replicas", len(self.nodes), "--records")
+        self.produce(*backlog, 3).wait()
+        self.stop(node)
+        self.produce(*backlog, 40_000).wait()
+        run(*f"tc qdisc add dev n{node} root tbf rate 2mbit burst 16k latency 20ms".split())
+        self.repairs.callback(run, *f"tc qdisc delete dev n{node} root".split())
+        self.start(node)
+        self.wait(node, lambda: self.probe(node, "live")[0] == "200")
+
     def launch(self, launcher: str) -> None:
+        self.launcher = launcher
         self.format("kafka", *(["mqtt"] if self.certificates else []), launcher=launcher)
         for node, (arguments, _, _) in enumerate(self.commands, 1):
             arguments[:0] = self.on(node)

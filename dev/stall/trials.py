@@ -147,7 +147,7 @@ class Trial:
             yield f"node {node} failed its liveness probe"
         if report.ready[0] != "200" and is_bystander and self.name != "everything":
             yield f"node {node} was not ready, although it had no fault of its own"
-        if self.name == "none" and report.answer != "yes":
+        if self.fault.harmless and report.answer != "yes":
             yield f"health at node {node} did not say yes"
         if not self.fault.diagnosed:
             return
@@ -183,5 +183,9 @@ class Trial:
         print(" ", *(f"{event} {count}," for event, count in events.items()), f"leader epochs per partition {moves}")
         if self.fault.steady and (events["fences"] or events["marks"]):
             yield "a node was fenced or marked"
+        if self.fault.harmless and events["elections"]:
+            yield "a controller was elected"
+        if self.fault.progresses and (found := re.search(r"node \d+ stalled.*|did not answer a heartbeat.*", logged)):
+            yield f"a slow link counted as a broken one: {found[0]}"
         if self.fault.steady and max(events["elections"], moves) > MOVES:
             yield f"a role moved more than {MOVES} times"
