@@ -14,6 +14,7 @@ import itertools
 import multiprocessing
 import os
 import select
+import signal
 import socket
 import struct
 import subprocess
@@ -25,7 +26,7 @@ from pathlib import Path
 
 NEAR, FAR = "192.0.2.1", "192.0.2.2"
 TUNSETIFF, IFF_TUN_WITHOUT_HEADER = 0x400454CA, 0x1001
-CLONE_NEWNET = 0x40000000
+CLONE_NEWNET, PR_SET_PDEATHSIG = 0x40000000, 1
 # For a packet that was read from a device: the device to which it goes, its bytes, and its delay in seconds.
 Route = Callable[[int, bytes], tuple[int, bytes, float]]
 
@@ -43,6 +44,7 @@ def open_device(name: str) -> int:
 
 def carry(devices: list[int], route: Route) -> None:
     """Delays each IPv4 packet. The packets between two devices keep their order."""
+    ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL)  # It has a copy of each of its parent's pipes.
     waiting: list[tuple[float, int, int, bytes]] = []
     latest: dict[tuple[int, int], float] = collections.defaultdict(float)
     numbers = itertools.count()

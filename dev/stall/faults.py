@@ -86,5 +86,5 @@ FAULTS = {
     "site-of-controller": Fault(isolate(), "c", silent=True, ask_locally=True, seconds=45, needs="sites"),
     "site-of-node": Fault(isolate(), silent=True, ask_locally=True, seconds=45, needs="sites"),
     "everything": Fault(cut_everything, "", prompt=0, ask_locally=True),
-    "slow-catch-up": Fault(Machines.catch_up_slowly, diagnosed=False, progresses=True, seconds=45),
+    "slow-catch-up": Fault(Machines.catch_up_slowly, diagnosed=False, progresses=True, seconds=45, needs="producer"),
 }

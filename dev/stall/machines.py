@@ -81,9 +81,9 @@ class Machines(VarveCluster):
         )
 
     def close(self) -> None:
+        self.network.close()
         self.cleaner.communicate()
         self.kill()
-        self.network.close()
 
     def on(self, machine: int) -> list[str]:
         """Returns the prefix that runs a command on this machine."""
@@ -137,6 +137,8 @@ class Machines(VarveCluster):
         if "sites" in self.needs:
             self.separate_sites()
         self.launch(launcher)
+        if self.needs & {"sites", "producer"}:
+            self.produce("--records", 6).wait()  # A trial compares the partitions before and after its fault.
 
     def site(self, node: int) -> int:
         return (node - 1) % 3 + 1
@@ -161,20 +163,19 @@ class Machines(VarveCluster):
     def produce(self, *options: object) -> subprocess.Popen:
         """Starts a producer of 1 KiB records on a topic of its own."""
         command = [self.launcher, "bench", "produce", "--bootstrap", self.servers("grpc"), *map(str, options)]
+        command += ["--partitions", "6", "--replicas", str(len(self.nodes))]
         command += ["--ca", str(self.certificates / "ca.crt")] if self.certificates else []
         return subprocess.Popen(command, stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
     def add_load(self) -> None:
-        producer = self.produce("--topic", "load", "--partitions", 6, "--rate", 5000, "--duration", "1h")
+        producer = self.produce("--rate", 5000, "--duration", "1h")
         self.repairs.callback(producer.wait)
         self.repairs.callback(producer.terminate)
 
     def catch_up_slowly(self, node: int) -> None:
         """Lets a node miss 40 MB, and fetch them at 2 Mbit/s."""
-        backlog = ("--topic", "backlog", "--partitions", 3, "--replicas", len(self.nodes), "--records")
-        self.produce(*backlog, 3).wait()
         self.stop(node)
-        self.produce(*backlog, 40_000).wait()
+        self.produce("--records", 40_000).wait()
         run(*f"tc qdisc add dev n{node} root tbf rate 2mbit burst 16k latency 20ms".split())
         self.repairs.callback(run, *f"tc qdisc delete dev n{node} root".split())
         self.start(node)
