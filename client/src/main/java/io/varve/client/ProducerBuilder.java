@@ -68,7 +68,8 @@ public final class ProducerBuilder<K, V> {
 
     /**
      * Sets the uncompressed size in bytes at which a batch is full, like Kafka's {@code batch.size}. The default is 64
-     * KiB, and up to 256 KiB while a partition has a backlog of batches. The maximum is 16 MiB.
+     * KiB, and up to 256 KiB while a partition has a backlog of batches, or more if the round trip is long. The maximum
+     * is 16 MiB.
      */
     public ProducerBuilder<K, V> batchSize(int bytes) {
         batchSize = BatchSize.fixed(bytes);
