@@ -40,9 +40,9 @@
     <module>client</module>
     <module>cluster-node</module>
     <module>dev/simulation</module>
-    <module>dev/benchmarks</module>
+    <module>dev/bench</module>
     <module>dev/tools</module>
-    <module>dev/kafka-suites</module>
+    <module>dev/kafka</module>
     <module>cli</module>
     <module>distribution</module>
     <module>client-shaded</module>

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "mirror"))
+sys.path.append(str(Path(__file__).resolve().parents[1] / "campaigns/mirror"))
 
 import latency
 import peer_transactions

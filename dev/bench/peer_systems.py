@@ -35,8 +35,8 @@ def machine_seconds():
 
 @functools.cache
 def tool(*words: str) -> list[str]:
-    """Returns the command for these arguments of dev/tool. Any build happens now, outside the measurement."""
-    return run([f"{HOME}/dev/tool", "--print-command", *words])[0].splitlines()
+    """Returns the command for these arguments of dev/tools/run. Any build happens now, outside the measurement."""
+    return run([f"{HOME}/dev/tools/run", "--print-command", *words])[0].splitlines()
 
 
 def kafka_load(*options):

@@ -21,9 +21,9 @@ jars() { # NAME GROUP:ARTIFACT:VERSION[:CLASSIFIER]...: says where they and all 
   echo "$target"
 }
 
-tool_command() { # ARRAY ARGUMENT...: sets the array to the command of dev/tool, so that no build starts later in the run
+tool_command() { # ARRAY ARGUMENT...: sets the array to the command of dev/tools/run, so that no build starts later in the run
   local words
-  words=$("$home/dev/tool" --print-command "${@:2}") || return
+  words=$("$home/dev/tools/run" --print-command "${@:2}") || return
   mapfile -t "$1" <<< "$words"
 }
 

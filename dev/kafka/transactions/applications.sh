@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# shellcheck shell=bash disable=SC2034,SC2154 # The variables are shared with dev/transaction-run and common.sh.
-# Prepares and starts the applications of dev/transaction-run. Each one writes to the topic `output`.
+# shellcheck shell=bash disable=SC2034,SC2154 # The variables are shared with dev/campaigns/transaction-run and common.sh.
+# Prepares and starts the applications of dev/campaigns/transaction-run. Each one writes to the topic `output`.
 java_options=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData -Dorg.slf4j.simpleLogger.defaultLogLevel=info
   -Dorg.slf4j.simpleLogger.showDateTime=true -Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS)
 

@@ -11,7 +11,7 @@ import java.nio.file.Path;
 /** Keeps a reference page of the manual equal to the text that a test generates from the code. */
 public final class GeneratedPage {
     private static final String NOTICE =
-            "<!-- This page is generated from the code. Change the code, then run dev/generate-docs. -->\n\n";
+            "<!-- This page is generated from the code. Change the code, then run dev/release/generate-docs. -->\n\n";
 
     private GeneratedPage() {}
 
@@ -30,7 +30,7 @@ public final class GeneratedPage {
             }
         }
         assertThat(file)
-                .as("%s is out of date; run dev/generate-docs and commit the result", page)
+                .as("%s is out of date; run dev/release/generate-docs and commit the result", page)
                 .usingCharset("UTF-8")
                 .hasContent(NOTICE + text);
     }

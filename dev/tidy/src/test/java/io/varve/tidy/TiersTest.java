@@ -16,19 +16,17 @@ import org.junit.jupiter.api.Test;
 /** Checks that a job of {@code dev/check} runs every test and script that CI does not run. */
 class TiersTest {
     private static final SourceTree TREE = SourceTree.ofThisRepository();
-    private static final Pattern COMMAND = Pattern.compile("(?ms)^(?:smoke|full) = (\"{3}|'{3}|\"|')(.*?)\\1$");
+    private static final Pattern COMMAND = Pattern.compile("(?ms)^(?:smoke|full|gate) = (\"{3}|'{3}|\"|')(.*?)\\1$");
 
     /** These programs serve other programs or tests, or run in CI. */
     private static final Set<String> NOT_JOBS = Set.of(
             "dev/bench/mqtt-load",
+            "dev/bench/run",
             "dev/check",
             "dev/docker-engine",
-            "dev/generate-docs",
+            "dev/kafka/client_kcat",
             "dev/lint-console",
-            "dev/lint-scripts",
-            "dev/python-client",
-            "dev/run",
-            "dev/tool");
+            "dev/python-client");
 
     @Test
     void shouldRunExactlyTheClassesOfTheReleaseTierInJobs() throws IOException {
@@ -46,8 +44,12 @@ class TiersTest {
     @Test
     void shouldRunEveryCampaignAndBenchmarkInAJob() throws IOException {
         List<String> words = wordsOfCommands();
+        List<Path> programs = new ArrayList<>();
+        for (String directory : List.of("", "bench", "campaigns", "interop", "kafka")) {
+            programs.addAll(filesIn("dev/" + directory));
+        }
 
-        assertThat(Stream.concat(filesIn("dev").stream(), filesIn("dev/bench").stream())
+        assertThat(programs.stream()
                         .filter(Files::isExecutable)
                         .map(TREE::name)
                         .filter(name -> !name.contains(".") && !NOT_JOBS.contains(name) && !words.contains(name)))

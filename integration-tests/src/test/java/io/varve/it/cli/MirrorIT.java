@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Mirrors one node to another. {@code dev/mirror-run} does so with Kafka, with three nodes and with faults. */
+/** Mirrors one node to another. {@code dev/campaigns/mirror-run} does so with Kafka, with three nodes and with faults. */
 class MirrorIT {
     private static final int KAFKA_PORT = Ports.run(1);
     private static final Duration TIMEOUT = Duration.ofMinutes(2);

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two clusters of one node share a directory store. {@code dev/tiering-run} has three nodes, S3 and faults. */
+/** Two clusters of one node share a directory store. {@code dev/campaigns/tiering-run} has three nodes, S3 and faults. */
 class TieringIT {
     private static final int KAFKA_PORT = Ports.run(1);
     private static final Duration TIMEOUT = Duration.ofMinutes(2);

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Real nodes repair all replicas without an operator while each batch has one intact copy (H5, H6). The scrub is off until a reader has met the
- * damage, so that all of it exists at once. {@code dev/damage-run} has further faults, and a load.
+ * damage, so that all of it exists at once. {@code dev/campaigns/damage-run} has further faults, and a load.
  */
 @Timeout(value = 180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)

@@ -9,7 +9,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Random;
 
-/** The command line, which {@code dev/soak --help} describes. That script adds {@code --launcher}. */
+/** The command line, which {@code dev/campaigns/soak --help} describes. That script adds {@code --launcher}. */
 record SoakOptions(
         Duration duration,
         int rate,

@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 import org.slf4j.LoggerFactory;
 
-/** The main class of {@code dev/soak}. One thread restarts the nodes, and samples and audits while it waits. */
+/** The main class of {@code dev/campaigns/soak}. One thread restarts the nodes, and samples and audits while it waits. */
 public final class SoakRun {
     private static final int SAMPLE_SECONDS = 10;
     private static final int DOWN_SECONDS = 20;
@@ -70,7 +70,7 @@ public final class SoakRun {
         try {
             options = SoakOptions.parse(arguments);
         } catch (IllegalArgumentException e) {
-            System.err.println("error: " + e.getMessage() + "; see dev/soak --help");
+            System.err.println("error: " + e.getMessage() + "; see dev/campaigns/soak --help");
             System.exit(2);
             return;
         }

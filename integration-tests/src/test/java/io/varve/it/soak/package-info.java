@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The workloads, checks and plots of {@code dev/soak}. */
+/** The workloads, checks and plots of {@code dev/campaigns/soak}. */
 @NullMarked
 package io.varve.it.soak;
 

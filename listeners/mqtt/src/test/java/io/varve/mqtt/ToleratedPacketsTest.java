@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Unusual packets on which Mosquitto keeps the connection, as {@code dev/mqtt-packets} shows. */
+/** Unusual packets on which Mosquitto keeps the connection, as {@code dev/interop/mqtt-packets} shows. */
 class ToleratedPacketsTest {
     private static final String CONNECT_3_1 = "10['MQIsdp' 03 02 0000 'c']";
     private static final String LARGE_WILL = "10['MQTT' 04 06 0000 'c' 'w' '" + "x".repeat(65_535) + "']";

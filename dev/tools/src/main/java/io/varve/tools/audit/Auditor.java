@@ -8,7 +8,7 @@ import java.time.LocalTime;
 import java.util.List;
 
 /**
- * The auditor of dev/transaction-run, dev/queue-run and dev/mqtt-run. It reads one command per line, and answers each
+ * The auditor of dev/campaigns/transaction-run, dev/campaigns/queue-run and dev/campaigns/mqtt-run. It reads one command per line, and answers each
  * with a line that begins with "ok" or "error". Evidence goes to standard error.
  *
  * <pre>

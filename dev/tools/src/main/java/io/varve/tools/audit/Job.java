@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.tools.audit;
 
-/** The jobs of dev/queue-run. A job is a number, which determines its key and how it behaves. */
+/** The jobs of dev/campaigns/queue-run. A job is a number, which determines its key and how it behaves. */
 final class Job {
     static final String TOPIC = "jobs";
     static final String QUEUE = "workers";

@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Produces the jobs of dev/queue-run, keeps its workers running, and checks their journals and the dead letters. */
+/** Produces the jobs of dev/campaigns/queue-run, keeps its workers running, and checks their journals and the dead letters. */
 final class QueueAudit extends Audit {
     private static final int PROCESSES = 5;
     private static final int CHUNK_JOBS = 500;

@@ -23,7 +23,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** Writes the numbers from 0 upwards at a steady rate as the input of dev/transaction-run, and checks the output. */
+/** Writes the numbers from 0 upwards at a steady rate as the input of dev/campaigns/transaction-run, and checks the output. */
 final class TransactionAudit extends Audit {
     private static final int PAUSE_MILLIS = 25;
 

@@ -19,7 +19,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
-/** One process of dev/queue-run, with five native workers and five share consumers. It ends with its standard input. */
+/** One process of dev/campaigns/queue-run, with five native workers and five share consumers. It ends with its standard input. */
 final class Workers {
     static final int CRASH_STATUS = 77;
 

@@ -37,7 +37,7 @@ import org.apache.kafka.streams.StreamsBuilder;
 import org.eclipse.paho.client.mqttv3.MqttClient;
 
 /**
- * The applications of dev/drill-run: a Streams count, a group with Avro records, a queue and MQTT devices, each with its own user and producer. One
+ * The applications of dev/campaigns/drill-run: a Streams count, a group with Avro records, a queue and MQTT devices, each with its own user and producer. One
  * process is one generation. It appends a line "MILLIS GENERATION EVENT ID" to DIRECTORY/journal for everything that it sends or processes.
  *
  * <pre>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The applications that dev/drill-run moves between clusters. */
+/** The applications that dev/campaigns/drill-run moves between clusters. */
 @NullMarked
 package io.varve.tools.drill;
 

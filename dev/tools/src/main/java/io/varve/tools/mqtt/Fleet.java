@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** The devices of dev/mqtt-run and their traffic. Confined to the reactor's thread. */
+/** The devices of dev/campaigns/mqtt-run and their traffic. Confined to the reactor's thread. */
 final class Fleet {
     private static final int TICK_MILLIS = 20;
     private static final int DEVICES_PER_PUBLISH = 600; // in each tick

@@ -15,7 +15,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What the devices of dev/mqtt-run sent and received, and the verdict. A will is a message of QoS 2 like any other. */
+/** What the devices of dev/campaigns/mqtt-run sent and received, and the verdict. A will is a message of QoS 2 like any other. */
 final class Messages {
     /** Each message goes to a group of this many devices with consecutive numbers. */
     static final int GROUP = 2;

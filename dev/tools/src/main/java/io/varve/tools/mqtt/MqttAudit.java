@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** Runs the devices of dev/mqtt-run, and checks what they and the log received. */
+/** Runs the devices of dev/campaigns/mqtt-run, and checks what they and the log received. */
 public final class MqttAudit extends Audit {
     private static final Duration DRAIN = Duration.ofSeconds(60);
     private static final Duration CATCH_UP = Duration.ofSeconds(2);

@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Runs and checks the workloads of dev/stall-run: {@code StallAudit GRPC_SERVERS KAFKA_SERVERS [MQTT_SERVERS CA_FILE]}.
+ * Runs and checks the workloads of dev/campaigns/stall-run: {@code StallAudit GRPC_SERVERS KAFKA_SERVERS [MQTT_SERVERS CA_FILE]}.
  * The last two arguments add TLS, transactions, a queue and MQTT devices. It answers each command with a line of JSON.
  */
 public final class StallAudit extends Audit {

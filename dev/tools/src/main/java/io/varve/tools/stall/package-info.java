@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The load of dev/stall-run, and the debugger with which it suspends a thread of a node. */
+/** The load of dev/campaigns/stall-run, and the debugger with which it suspends a thread of a node. */
 @NullMarked
 package io.varve.tools.stall;
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The clients of {@code dev/tiering-run} and {@code dev/bench/tiering}. */
+/** The clients of {@code dev/campaigns/tiering-run} and {@code dev/bench/tiering}. */
 @NullMarked
 package io.varve.tools.tiering;
 
