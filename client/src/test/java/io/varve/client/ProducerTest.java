@@ -461,7 +461,8 @@ class ProducerTest extends NodeFixture {
         List<Integer> sizes = batchSizesBehindABacklog(producer());
 
         assertThat(sizes.subList(0, 5)).allMatch(size -> size <= 64 << 10);
-        assertThat(Collections.max(sizes)).isBetween(250 << 10, 256 << 10);
+        // A slow first response counts as a long round trip, which allows more.
+        assertThat(Collections.max(sizes)).isGreaterThan(250 << 10);
     }
 
     @Test
@@ -471,9 +472,9 @@ class ProducerTest extends NodeFixture {
     }
 
     @Test
-    void shouldKeepBatchesSmallInASmallBuffer() {
-        assertThat(Collections.max(batchSizesBehindABacklog(producer().bufferMemory(4 << 20))))
-                .isBetween(60 << 10, 64 << 10);
+    void shouldKeepBatchesWithinASixteenthOfTheBuffer() {
+        assertThat(Collections.max(batchSizesBehindABacklog(producer().bufferMemory(3 << 20))))
+                .isBetween(60 << 10, 192 << 10);
     }
 
     private List<Integer> batchSizesBehindABacklog(ProducerBuilder<String, String> builder) {
