@@ -28,6 +28,8 @@ services:
     entrypoint: [/opt/varve/container/secrets, /secrets, /volumes]
     user: root
     network_mode: none
+    # Under SELinux, this lets it write ./secrets without a label that would open the CA's key to other containers.
+    security_opt: ["label=disable"]
     healthcheck:
       disable: true
     # Otherwise each run would leave an anonymous volume behind.

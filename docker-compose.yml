@@ -44,6 +44,13 @@ x-node: &node
   stop_grace_period: 40s
   # The node sizes its heap and direct memory from this limit.
   mem_limit: ${VARVE_MEMORY:-768m}
+  # This repeats the Dockerfile's check, which Podman omits from the images that it builds.
+  healthcheck:
+    test: [CMD, /opt/varve/container/health]
+    interval: 5s
+    timeout: 5s
+    start_period: 60s
+    retries: 3
 
 services:
   varve-1:
@@ -124,7 +131,8 @@ services:
     ports:
       - 127.0.0.1:${VARVE_PROMETHEUS_PORT:-9090}:9090
     volumes:
-      - ./deploy/prometheus:/etc/prometheus:ro
+      # The option z labels a directory for containers, which SELinux requires.
+      - ./deploy/prometheus:/etc/prometheus:ro,z
 
   grafana:
     profiles: [monitoring]
@@ -136,8 +144,8 @@ services:
     ports:
       - 127.0.0.1:${VARVE_GRAFANA_PORT:-3000}:3000
     volumes:
-      - ./deploy/grafana/provisioning:/etc/grafana/provisioning:ro
-      - ./deploy/grafana/boards:/etc/grafana/boards:ro
+      - ./deploy/grafana/provisioning:/etc/grafana/provisioning:ro,z
+      - ./deploy/grafana/boards:/etc/grafana/boards:ro,z
 
 volumes:
   varve-1:

@@ -39,6 +39,7 @@ class ComposeFeaturesIT {
         assertThat(features()).isEqualTo("features: mqtt, schemas, four, monitoring\n");
         assertThat(Files.readAllLines(env()))
                 .containsExactly(
+                        "COMPOSE_PATH_SEPARATOR=:",
                         "COMPOSE_FILE=docker-compose.yml:docker-compose.schemas.yml:docker-compose.mqtt.yml",
                         "COMPOSE_PROFILES=four,monitoring");
     }
@@ -61,7 +62,19 @@ class ComposeFeaturesIT {
                 .containsExactly(
                         "# Mine",
                         "VARVE_MEMORY=2g",
+                        "COMPOSE_PATH_SEPARATOR=:",
                         "COMPOSE_FILE=docker-compose.yml:docker-compose.mqtt.yml:mine.yml");
+    }
+
+    @Test
+    void shouldReadAListThatWasWrittenForWindows() throws IOException {
+        Files.writeString(env(), "COMPOSE_PATH_SEPARATOR=;\r\nCOMPOSE_FILE=docker-compose.yml;mine.yml\r\n");
+
+        features("add", "mqtt");
+
+        assertThat(Files.readAllLines(env()))
+                .containsExactly(
+                        "COMPOSE_PATH_SEPARATOR=:", "COMPOSE_FILE=docker-compose.yml:docker-compose.mqtt.yml:mine.yml");
     }
 
     @Test
