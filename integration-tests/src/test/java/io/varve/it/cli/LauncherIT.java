@@ -76,6 +76,23 @@ class LauncherIT {
 
     @Test
     @Timeout(60)
+    void shouldRefuseTheDemoOnAnotherSystemBeforeItBuilds() throws Exception {
+        install();
+        var builder = new ProcessBuilder(checkout.resolve("varve").toString(), "demo");
+        builder.environment().put("OSTYPE", "darwin24");
+        Process process = builder.start();
+        launched.add(process);
+
+        assertThat(process.errorReader().lines())
+                .containsExactly(
+                        "error: USAGE: a local cluster needs Linux, but this system is darwin24",
+                        "hint: start a cluster with docker compose up -d instead");
+        assertThat(process.waitFor()).isEqualTo(2);
+        assertThat(checkout.resolve("builds")).doesNotExist();
+    }
+
+    @Test
+    @Timeout(60)
     void shouldBuildOnceForSeveralCommandsEvenIfAnEarlierBuildWasKilled() throws Exception {
         install();
         Process dead = new ProcessBuilder("true").start();
