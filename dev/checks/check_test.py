@@ -53,6 +53,10 @@ class CheckTest(unittest.TestCase):
         (self.outside / "ran").write_text("")
         return self.start(*arguments).wait(), " ".join((self.outside / "ran").read_text().split())
 
+    def verdicts(self) -> list[str]:
+        rows = [line.split("\t") for line in (self.home / "dev/checks/results.tsv").read_text().splitlines()[1:]]
+        return [f"{job} {size} {verdict}" for job, size, _, _, verdict in rows]
+
     def test_a_failure_stays_until_the_job_is_repeated_explicitly(self) -> None:
         self.job("a", "false | cat; true")
         self.job("b")
@@ -61,6 +65,53 @@ class CheckTest(unittest.TestCase):
         self.assertEqual(self.check("smoke"), (1, ""))
         self.assertEqual(self.check("smoke", "a"), (1, "a"))
         self.assertEqual(self.check("changed"), (1, "a"))
+
+    def test_a_pass_after_a_failure_counts_only_after_a_change(self) -> None:
+        self.job("a", f"[ -e {self.outside}/lucky ]")
+        self.assertEqual(self.check("gate"), (1, "a"))
+        (self.outside / "lucky").touch()
+        self.write("docs/page.md", "")
+        self.commit()
+        self.assertEqual(self.check("gate"), (1, ""))
+        self.assertEqual(self.check("gate", "a"), (1, "a"))
+        self.assertEqual(self.check("gate", "a"), (1, "a"))
+        self.assertEqual(self.verdicts(), ["a smoke flaky"])
+        self.write("a/fix", "")
+        self.commit()
+        self.assertEqual(self.check("gate"), (0, "a"))
+
+    def test_the_gate_keeps_its_verdicts_until_the_product_changes(self) -> None:
+        self.job("a")
+        self.job("b", minutes=[60])
+        self.assertEqual(self.check("gate", "--minutes", "30"), (3, "a"))
+        self.write("docs/page.md", "")
+        self.write("dev/tools/src/main/Tool.java", "")
+        self.commit()
+        self.assertEqual(self.check("gate"), (0, "b"))
+        self.write("storage/src/main/Log.java", "")
+        self.commit()
+        self.assertEqual(self.check("gate"), (0, "a b"))
+
+    def test_the_gate_runs_seeds_required_and_new_jobs_and_then_the_others_that_fit(self) -> None:
+        self.job("long", minutes=[200])
+        self.job("short", full="false")
+        self.job("soak", full="false", gate="true", gate_minutes=200)
+        self.job("seeds", full="true", blocks=2)
+        self.check("smoke")
+        self.commit()
+        self.git("tag", "v0.4.0")
+        self.write("CHANGELOG.md", "## 0.5.0 (unreleased)\n## 0.4.0 (v0.4.0)\n")
+        self.write("dev/checks/results.tsv", "header\n")
+        self.job("new", full="true")
+        self.assertEqual(self.check("gate"), (0, "short"))
+        self.assertEqual(
+            self.verdicts(), ["new full passed", "seeds.1 full passed", "short smoke passed", "soak gate passed"]
+        )
+
+    def test_a_job_whose_tool_cannot_be_installed_remains(self) -> None:
+        self.write("dev/checks/tools.sh", "need_tools() { false; }")
+        self.job("a")
+        self.assertEqual((self.check("smoke"), self.verdicts()), ((3, ""), []))
 
     def test_an_interrupted_run_kills_its_processes_and_resumes(self) -> None:
         pipe = self.outside / "pipe"
@@ -119,10 +170,11 @@ class CheckTest(unittest.TestCase):
         self.assertEqual(self.check("release"), (0, "--from 5000000 --seeds 250 --from 5000250 --seeds 250"))
         self.assertEqual(self.check("release"), (0, ""))
 
-    def test_a_release_also_settles_the_smoke_size_of_a_job_with_one_size(self) -> None:
+    def test_a_release_records_a_job_with_one_size_as_smoke(self) -> None:
         self.job("a")
         self.job("b", full="true")
         self.assertEqual(self.check("release"), (0, "a"))
+        self.assertEqual(self.verdicts(), ["a smoke passed", "b full passed"])
         self.assertEqual(self.check("changed"), (0, "b"))
 
     def test_the_report_fails_unless_every_expected_test_passed(self) -> None:

@@ -28,8 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A secure cluster that was installed with the previous chart is upgraded, by Helm and Kubernetes' own controllers, with
- * its pods as containers. The tests run in order on one cluster. VARVE_PREVIOUS_IMAGE names the image that the cluster
- * begins with; by default it is the one under test.
+ * its pods as containers. The tests run in order on one cluster. VARVE_PREVIOUS_CHART and VARVE_PREVIOUS_IMAGE name
+ * what the cluster begins with; by default these are the chart of 0.2.0 and the image under test.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @EnabledIf(value = "io.varve.it.container.ContainerEngine#isThere", disabledReason = ContainerEngine.MISSING)
@@ -38,8 +38,8 @@ import org.junit.jupiter.api.io.TempDir;
 class HelmUpgradeIT {
     private static final String CHART =
             ComposeProject.SOURCES.resolve("deploy/helm/varve").toString();
-    private static final Path PREVIOUS_CHART =
-            ComposeProject.SOURCES.resolve("integration-tests/src/test/resources/chart-0.2.0.tgz");
+    private static final Path PREVIOUS_CHART = ComposeProject.SOURCES.resolve(System.getenv()
+            .getOrDefault("VARVE_PREVIOUS_CHART", "integration-tests/src/test/resources/chart-0.2.0.tgz"));
 
     @TempDir
     private static Path directory;
