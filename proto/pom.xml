@@ -5,7 +5,7 @@
   <parent>
     <groupId>io.varve</groupId>
     <artifactId>varve</artifactId>
-    <version>0.6.0-SNAPSHOT</version>
+    <version>0.6.0</version>
   </parent>
 
   <artifactId>varve-proto</artifactId>
@@ -59,8 +59,10 @@
               <goal>exec</goal>
             </goals>
             <configuration>
-              <executable>${project.basedir}/src/build/release</executable>
+              <executable>${java.home}/bin/java</executable>
               <arguments>
+                <argument>-XX:TieredStopAtLevel=1</argument>
+                <argument>${project.basedir}/src/build/java/WriteRelease.java</argument>
                 <argument>${project.version}</argument>
                 <argument>${project.build.outputDirectory}/io/varve/proto/release.properties</argument>
               </arguments>
@@ -115,6 +117,16 @@
             </configuration>
           </execution>
         </executions>
+      </plugin>
+      <plugin>
+        <artifactId>maven-source-plugin</artifactId>
+      </plugin>
+      <plugin>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <configuration>
+          <!-- The .proto files document the generated classes. -->
+          <sourceFileIncludes>io/varve/proto/*.java</sourceFileIncludes>
+        </configuration>
       </plugin>
     </plugins>
     <resources>

@@ -46,7 +46,14 @@ class Campaign(VarveCluster):
         if "go" in languages:
             libraries = [f"{self.directory}/go", *filter(None, [os.getenv("GOPATH")]), "/usr/share/gocode"]
             environment = os.environ | {"GO111MODULE": "off", "GOPATH": ":".join(libraries), "CGO_ENABLED": "0"}
-            build = ["go", "build", "-trimpath", "-o", self.examples / "go/driver", HOME / "dev/campaigns/pubsub/driver.go"]
+            build = [
+                "go",
+                "build",
+                "-trimpath",
+                "-o",
+                self.examples / "go/driver",
+                HOME / "dev/campaigns/pubsub/driver.go",
+            ]
             subprocess.run(build, env=environment, check=True)
         self.format("kafka", launcher=self.launcher)
         self.start()

@@ -56,7 +56,9 @@ tests:
         eval_time: 10m
         exp_alerts:
           - exp_labels: {LABEL: a, instance: "1", severity: ticket}
-            exp_annotations: {summary: the disk of 1 will be full in about 20h 0m 0s}
+            exp_annotations:
+              summary: the disk of 1 will be full in about 20h 0m 0s
+              runbook: docs/runbooks/alerts.md#varvediskfullsoon
   - name: open, unrepairable and repaired damage each fire an alert
     interval: 1m
     input_series:
@@ -210,6 +212,7 @@ tests:
           - exp_labels: {LABEL: a, instance: "1", share: groups, severity: page}
             exp_annotations:
               summary: "1 has no memory left for groups; raise VARVE_MEMORY, which state.memory.bytes follows"
+              runbook: docs/runbooks/alerts.md#varvestatememoryexhausted
               holders: "x: 2kiB; y: 1kiB; "
   - name: compaction is behind only if its backlog grows for an hour
     interval: 1m

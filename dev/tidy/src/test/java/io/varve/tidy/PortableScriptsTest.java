@@ -13,12 +13,7 @@ import org.junit.jupiter.api.Test;
  */
 class PortableScriptsTest {
     private static final List<String> SCRIPTS = List.of(
-            "varve",
-            "mvnw",
-            "compose-features",
-            "distribution/src/main/dist/bin/varve",
-            "distribution/src/build/tree",
-            "proto/src/build/release");
+            "varve", "mvnw", "compose-features", "distribution/src/main/dist/bin/varve", "distribution/src/build/tree");
 
     private static final String OPTION = "\\b[^|;]* -[a-zA-Z]*";
 

@@ -76,7 +76,7 @@ class PackagesIT {
     }
 
     @Test
-    void shouldShipComposeInTheArchiveAndOnlyThePublicProtocolInBothPackages() throws Exception {
+    void shouldShipComposeInTheArchiveAndTheManualAndThePublicProtocolInBothPackages() throws Exception {
         List<String> archive = run("tar tzf /packages/varve-*.tar.gz | cut -d / -f 2- | grep '[^/]$'")
                 .lines()
                 .toList();
@@ -101,6 +101,7 @@ class PackagesIT {
                     .filteredOn(file -> file.startsWith("proto/"))
                     .isNotEmpty()
                     .containsExactlyInAnyOrderElementsOf(protocol);
+            assertThat(files).containsAll(sources("docs"));
         }
     }
 
