@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Starts, stops and kills the nodes of a campaign or benchmark that needs more control than `varve local` gives.
 
-Python scripts import Cluster and VarveCluster. Shell scripts run this file as a coprocess, as dev/campaigns/campaign.sh does. It
+Python scripts import Cluster and VarveCluster. Shell scripts run this file as a coprocess, as campaign.sh does. It
 then formats three nodes, and answers each line of its input with a line that has `ok` and the result, or an error:
 
   start [ID...]    starts these nodes, or all

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The Kafka and MQTT requests of dev/campaigns/fill-node and dev/campaigns/large-log-run. Client libraries cannot take thousands of new
+"""The Kafka and MQTT requests of fill-node and large-log-run. Client libraries cannot take thousands of new
 identities a second. An error is a text, which is empty for success."""
 
 import socket

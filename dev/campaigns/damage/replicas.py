@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Reads and damages the segments of replicas for dev/campaigns/damage-run. It shares no code with the nodes that it judges."""
+"""Reads and damages the segments of replicas for damage-run. It shares no code with the nodes that it judges."""
 
 import functools
 import math

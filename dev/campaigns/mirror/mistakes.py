@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The scenario of dev/campaigns/mirror-run in which an operator makes mistakes. Each must be explained, and lose nothing."""
+"""The scenario of mirror-run in which an operator makes mistakes. Each must be explained, and lose nothing."""
 
 import argparse
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The nodes, load balancers and clients of dev/campaigns/pubsub-run. The balancers have the configurations of the manual."""
+"""The nodes, load balancers and clients of pubsub-run. The balancers have the configurations of the manual."""
 
 import os
 import re

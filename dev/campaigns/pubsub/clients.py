@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The clients of dev/campaigns/pubsub-run that are not examples. They need examples/grpc/python and its stubs on PYTHONPATH."""
+"""The clients of pubsub-run that are not examples. They need examples/grpc/python and its stubs on PYTHONPATH."""
 
 import asyncio
 import itertools

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The object stores and clusters of dev/campaigns/tiering-run and dev/bench/tiering. All of them listen only on loopback."""
+"""The object stores and clusters of tiering-run and dev/bench/tiering. All of them listen only on loopback."""
 
 import base64
 import collections

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The clients of the unattended soak and of dev/campaigns/clock-run, which remember what the cluster has promised them."""
+"""The clients of the unattended soak and of clock-run, which remember what the cluster has promised them."""
 
 import math
 import random

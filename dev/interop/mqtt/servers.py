@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Starts one Varve node or one Mosquitto on loopback, for dev/interop/mqtt-suites, dev/interop/mqtt-packets and dev/interop/mqtt-clients."""
+"""Starts one Varve node or one Mosquitto on loopback, for mqtt-suites, mqtt-packets and mqtt-clients."""
 
 import contextlib
 import os
