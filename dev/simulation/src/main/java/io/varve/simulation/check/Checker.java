@@ -383,6 +383,9 @@ public final class Checker implements WorldEvents, ClientEvents {
         if (now == null || !(settled || replica.wasLeading)) {
             return;
         }
+        if (replica.isReopened && now.partitionEpoch() < 0) {
+            return; // It refuses every leader until its metadata arrives, which I8 then compares with the earlier epochs.
+        }
         ReplicaView view = new SteadyView(now);
         open(replica);
         replica.seeEnds(view);

@@ -32,6 +32,9 @@ final class ReplicaMirror {
     int leaderEpoch;
     int partitionEpoch = -1;
 
+    /** Whether its process has opened it again, and it has not been seen with metadata since. */
+    boolean isReopened;
+
     /** The newest that any of its processes acted on. */
     private int newestPartitionEpoch = -1;
 
@@ -95,6 +98,7 @@ final class ReplicaMirror {
             isGone();
         }
         removed &= partition.arrivals(node) <= removals;
+        isReopened = partitionEpoch >= 0;
     }
 
     void removed() {
@@ -114,6 +118,7 @@ final class ReplicaMirror {
         highWatermark = 0;
         leaderEpoch = 0;
         partitionEpoch = -1;
+        isReopened = false;
         ledEpoch = 0;
         wasLeading = false;
     }
@@ -178,6 +183,7 @@ final class ReplicaMirror {
         highWatermark = view.highWatermark();
         leaderEpoch = view.leaderEpoch();
         partitionEpoch = view.partitionEpoch();
+        isReopened = false;
         newestPartitionEpoch = Math.max(newestPartitionEpoch, partitionEpoch);
         wasLeading = view.isLeading();
         seeEnds(view);

@@ -98,6 +98,7 @@ public final class Conflicts {
         return log.expiredBeforeHold >= 0
                 || hasShrunkBelowRetention(log, localStart)
                 || localStart <= log.sourceStart.getAsLong() // O20
-                || log.expiredFrom(backup.startOffset(), log.history, leaderMillis) < localStart;
+                // After the clocks were corrected, what was stamped during their jump lies in this leader's future.
+                || log.expiredFrom(backup.startOffset(), log.history, leaderMillis, stamp -> stamp) < localStart;
     }
 }

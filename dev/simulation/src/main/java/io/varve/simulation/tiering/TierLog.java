@@ -16,6 +16,7 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -159,11 +160,16 @@ final class TierLog {
         if (expiredBeforeHold >= 0 || isCompacted() || !hadRetention) {
             return Math.max(trimOffset, expiredBeforeHold);
         }
-        return expiredFrom(Math.max(startOffset, trimOffset), of, nowMillis);
+        return expiredFrom(
+                Math.max(startOffset, trimOffset), of, nowMillis, stamp -> ClockBounds.withoutJump(stamp, nowMillis));
     }
 
-    /** Returns the first offset from this one on that the total retention keeps. */
-    long expiredFrom(long offset, History of, long nowMillis) {
+    /**
+     * Returns the first offset from this one on that the total retention keeps.
+     *
+     * @param timeOf maps a batch's timestamp to the time from which it ages
+     */
+    long expiredFrom(long offset, History of, long nowMillis, LongUnaryOperator timeOf) {
         long millis = TopicConfigCatalog.number(topic, TopicConfigCatalog.RETENTION_MS);
         long bytes = TopicConfigCatalog.number(topic, TopicConfigCatalog.RETENTION_BYTES);
         long expired = offset;
@@ -171,7 +177,7 @@ final class TierLog {
         long leftBytes = uncommittedBytes
                 + left.stream().mapToLong(batch -> batch.bytes().remaining()).sum();
         for (Batch batch : left) {
-            long timestamp = ClockBounds.withoutJump(BatchHeader.maxTimestamp(batch.bytes(), 0), nowMillis);
+            long timestamp = timeOf.applyAsLong(BatchHeader.maxTimestamp(batch.bytes(), 0));
             boolean isOld = millis >= 0 && timestamp <= nowMillis - millis;
             if (!isOld && (bytes < 0 || leftBytes <= bytes)) {
                 break;
