@@ -380,11 +380,8 @@ public final class Checker implements WorldEvents, ClientEvents {
         ReplicaMirror replica = evidence.replica(node, id);
         ReplicaView now = evidence.cluster.replica(node, id);
         boolean settled = now != null && now.isSound() && !now.isTruncating();
-        if (now == null || !(settled || replica.wasLeading)) {
+        if (now == null || !(settled || replica.wasLeading) || replica.awaitsMetadata(now)) {
             return;
-        }
-        if (replica.isReopened && now.partitionEpoch() < 0) {
-            return; // It refuses every leader until its metadata arrives, which I8 then compares with the earlier epochs.
         }
         ReplicaView view = new SteadyView(now);
         open(replica);

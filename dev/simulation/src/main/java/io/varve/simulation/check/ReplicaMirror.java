@@ -33,7 +33,7 @@ final class ReplicaMirror {
     int partitionEpoch = -1;
 
     /** Whether its process has opened it again, and it has not been seen with metadata since. */
-    boolean isReopened;
+    private boolean isReopened;
 
     /** The newest that any of its processes acted on. */
     private int newestPartitionEpoch = -1;
@@ -99,6 +99,11 @@ final class ReplicaMirror {
         }
         removed &= partition.arrivals(node) <= removals;
         isReopened = partitionEpoch >= 0;
+    }
+
+    /** A reopened replica refuses every leader until its metadata arrives, which I8 then compares with the earlier epochs. */
+    boolean awaitsMetadata(ReplicaView view) {
+        return isReopened && view.partitionEpoch() < 0;
     }
 
     void removed() {

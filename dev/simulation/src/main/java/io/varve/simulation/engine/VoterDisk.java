@@ -88,7 +88,7 @@ final class VoterDisk {
     /**
      * Whether this voter could tell that the other one was set back to the copy that it remembers, or does not need its
      * help to know everything. It may have been down for all lives since the copy was made: then nobody can tell, and
-     * docs/operations/metadata-quorum.md promises nothing.
+     * docs/reference/metadata-quorum.md promises nothing.
      */
     boolean sees(VoterDisk other, int commits) {
         VoterDisk copy = other.remembered;
