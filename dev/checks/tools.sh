@@ -22,6 +22,9 @@ need_tools() { # TOOL...
         packages+=(protobuf-compiler libprotobuf-dev protoc-gen-go protoc-gen-go-grpc)
         ;;
       ruff) from_conda_forge ruff ruff ruff=0.16.9 ;;
+      actionlint) from_conda_forge actionlint actionlint actionlint=1.7.12 ;;
+      mdbook) from_conda_forge mdbook mdbook mdbook=0.5.2 ;;
+      compose-plugin) use_compose_plugin ;;
       seaweedfs) from_conda_forge seaweedfs weed seaweedfs=4.18 ;;
       minio) from_conda_forge minio minio minio-server=2025.01.20.14.49.07 ;;
       kubernetes)
@@ -58,6 +61,15 @@ from_conda_forge() { # DIRECTORY "COMMANDS" PACKAGE...
     echo "error: micromamba could not install $2; install micromamba, or put these programs on the PATH" >&2
     return 1
   }
+}
+
+# Debian has only docker-compose 1, so "docker compose" comes from a configuration directory of its own.
+use_compose_plugin() {
+  ! docker compose version &> /dev/null || return 0
+  export DOCKER_CONFIG=${XDG_CACHE_HOME:-$HOME/.cache}/varve/compose
+  [ -x "$DOCKER_CONFIG/bin/docker-compose" ] || micromamba create -q -y -p "$DOCKER_CONFIG" -c conda-forge docker-compose=2.40
+  mkdir -p "$DOCKER_CONFIG/cli-plugins"
+  ln -sf ../bin/docker-compose "$DOCKER_CONFIG/cli-plugins/"
 }
 
 start_container_engine() {
