@@ -12,7 +12,7 @@ class Procedure:
     """The steps under one heading. `names` replaces the manual's example names, and the commands run on `cluster`."""
 
     def __init__(self, page: str, heading: str, cluster: Varve, names: dict[str, str]) -> None:
-        section = (HOME / page).read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
+        section = re.split(rf"(?m)^##? {heading}\n", (HOME / page).read_text())[1].split("\n## ")[0]
         self.steps = dict(enumerate(re.split(r"(?m)^\d+\. ", section)[1:], 1))
         self.heading, self.cluster, self.names = heading, cluster, names
         self.pending = {number for number, text in self.steps.items() if "```" in text}
@@ -27,8 +27,8 @@ class Procedure:
         return text.strip().splitlines()
 
     def run(self, *numbers: int, succeeds: bool | None = True, names: dict[str, str] | None = None) -> str:
-        lines = [line.removeprefix("$ ") for number in numbers for line in self.block(number, names)]
-        return "".join(self.cluster.shell(line, succeeds=succeeds) for line in lines)
+        lines = [line for number in numbers for line in self.block(number, names)]
+        return "".join(self.cluster.shell(line[2:], succeeds=succeeds) for line in lines if line.startswith("$ "))
 
     def finish(self) -> None:
         require(not self.pending, f'the run has left out the steps {sorted(self.pending)} of "{self.heading}"')

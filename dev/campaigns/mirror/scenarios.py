@@ -10,7 +10,8 @@ import time
 from manual import Procedure
 from systems import RELEASES, Kafka, MirrorMaker, Run, Varve, compare, require, start, write_properties
 
-GUIDE, RUNBOOK = "docs/guides/migrate-from-kafka.md", "docs/operations/standby.md"
+GUIDE = "docs/guides/migrate-from-kafka.md"
+STANDBY, RUNBOOK = "docs/operations/standby.md", "docs/runbooks/failover.md"
 LOAD_TOPICS = ("plain", "compressed", "compacted", "trimmed", "transactional", "compacted-transactional")
 
 
@@ -195,7 +196,7 @@ def fail_over_and_back(run: Run, options: argparse.Namespace) -> None:
     run.ask("load", east.bootstrap, options.rate, options.seed)
     topics = (*LOAD_TOPICS, "orders", "quiet")
 
-    setup = Procedure(RUNBOOK, "Set up a standby", west, names)
+    setup = Procedure(STANDBY, "Set up a standby", west, names)
     setup.run(2)
     run.wait("a checkpoint", lambda: run.ask("committed", west.bootstrap, "billing"))
     setup.run(3)
@@ -239,7 +240,7 @@ def fail_over_and_back(run: Run, options: argparse.Namespace) -> None:
     failback.finish()
 
     exchanged = {"east-1:7171": names["west-1:7171"], "west-1:7171": names["east-1:7171"]}
-    switch = Procedure(RUNBOOK, "Switch over as planned", east, exchanged | {"east": "west", "west": "east"})
+    switch = Procedure(STANDBY, "Switch over as planned", east, exchanged | {"east": "west", "west": "east"})
     run.say(f"stopped the clients after {run.ask('load-stop', west.bootstrap)} acknowledged records on west")
     switch.run(2, 3)
     compare(run, west, east, *topics)

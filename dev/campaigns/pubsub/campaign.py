@@ -12,7 +12,7 @@ from pathlib import Path
 from cluster import HOME, HOST, VarveCluster, require_free
 
 CLIENTS = HOME / "dev/campaigns/pubsub/clients.py"
-GUIDE = HOME / "docs/guides/other-languages.md"
+GUIDE = HOME / "docs/operations/load-balancer.md"
 LANGUAGES = ("python", "node", "go")
 LINE = r"%p:%o %k %v\n"  # as the examples print a record
 TIMEOUT_SECONDS = 240

@@ -13,7 +13,7 @@ from registries import FORMATS, TOPIC, Json, Peer, Rest, SchemaVarve, quoted, sa
 from stores import SeaweedFS
 from systems import RELEASES, Kafka, Refused, Run, require, start
 
-GUIDE = "docs/guides/schemas.md"
+GUIDE = "docs/guides/migrate-schemas.md"
 WAYS = {"in-place": "Take over a registry's topic", "mirror": "Migrate with a mirror", "import": "Migrate over REST"}
 # For each format, the name of a reference to the sample Part, and a schema that uses it.
 REFERRING = {

@@ -15,7 +15,7 @@ from manual import Procedure
 from stores import MockS3, SeaweedFS, TieredVarve, directory_settings
 from systems import Refused, Run, require, start
 
-RUNBOOK = "docs/operations/backup.md"
+RUNBOOK = "docs/runbooks/restore-cluster.md"
 LOCAL_KIB = 512  # A record has 1 KiB.
 LOCAL_RETENTION = (f"local.retention.bytes={LOCAL_KIB << 10}", f"segment.bytes={LOCAL_KIB << 9}")
 COMPACTION = ("cleanup.policy=compact", f"segment.bytes={LOCAL_KIB << 8}", "min.cleanable.dirty.ratio=0.1")
@@ -121,7 +121,7 @@ def wipe_and_restore(run: Run, options: argparse.Namespace) -> None:
         run.ask("create", varve.bootstrap, topic, *arguments)
     run.ask("write", varve.bootstrap, options.rate, options.seed)
     await_offsets(run, varve, "end", 1)
-    backup = Procedure(RUNBOOK, "Back up topics to the store", varve, {})
+    backup = Procedure("docs/operations/backup.md", "Back up topics to the store", varve, {})
     for topic in TOPICS:
         backup.run(2, names={"orders": topic})
     await_offsets(run, varve, "local", 2 * LOCAL_KIB)
@@ -162,7 +162,7 @@ def wipe_and_restore(run: Run, options: argparse.Namespace) -> None:
     await_uploads(run, varve, *TOPICS)
     ends = run.ask("offsets", varve.bootstrap, "orders", "end")
     varve.shell("varve topic delete orders -y")
-    topic = Procedure(RUNBOOK, "Restore a deleted topic", varve, {})
+    topic = Procedure("docs/runbooks/restore-topic.md", "Restore a deleted topic", varve, {})
     new_id = re.search(r"([\w-]{22}\.0) +orders +deleted", topic.run(1))[1]
     topic.run(2, 3, 4, names={"PREFIX_ID": new_id})
     topic.finish()

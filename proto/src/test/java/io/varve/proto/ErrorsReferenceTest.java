@@ -19,7 +19,7 @@ class ErrorsReferenceTest {
 
             This page lists every error reason of the [gRPC API](grpc-api.md), with its meaning and what to do about it. The Java
             client and the `varve` command report the same reasons, and add some of their own for local failures. The codes that
-            `varve cluster health` reports are in [Operations](../operations.md).
+            `varve cluster health` reports are in [Health reasons](health.md).
 
             The command prints an error as `error: REASON: message`, followed by a hint. In the API, it is an
             [`Error`](grpc-api.md#error) message: either in the result of one item, or in the trailer `varve-error-bin` if the whole
@@ -48,7 +48,7 @@ class ErrorsReferenceTest {
             The Kafka listener normally returns the code in the tables below. Where Kafka has no such code, or where its clients
             would not retry, the listener substitutes one that they handle. For example, a producer sees `DISK_FULL` as
             `KAFKA_STORAGE_ERROR`, and most indeterminate writes as `REQUEST_TIMED_OUT`. `QUORUM_UNAVAILABLE` becomes
-            `REQUEST_TIMED_OUT` too. See [Kafka compatibility](../kafka.md).
+            `REQUEST_TIMED_OUT` too. See [Kafka compatibility](kafka.md).
             """;
 
     private static final String TABLE = """

@@ -212,7 +212,9 @@ class ThreeNodesTest {
                     .isPositive();
         });
         var named = Scrapes.of(nodes)
-                .namesIn(Path.of("..", "deploy", "prometheus", "alarms.yaml"), Path.of("..", "docs", "operations.md"));
+                .namesIn(
+                        Path.of("..", "deploy", "prometheus", "alarms.yaml"),
+                        Path.of("..", "docs", "runbooks", "alerts.md"));
         named.remove("varve_group_lag_seconds"); // This test has no group; MonitoringIT checks the metric.
         named.keySet().removeIf(name -> name.startsWith("varve_queue_")); // They exist only for a queue.
         named.keySet().removeIf(name -> name.startsWith("varve_mirror_")); // They exist only for a link.

@@ -47,7 +47,7 @@ class NodeSettingsReferenceTest {
             storage.directories: [/var/lib/varve]
             ```
 
-            A [cluster config](../operations/configuration.md#cluster-configs) of the same name overrides `topic.default.CONFIG`, `log.level`,
+            A [cluster config](../operations/cluster-configs.md) of the same name overrides `topic.default.CONFIG`, `log.level`,
             `compaction.bytes.per.second` and `scrub.bytes.per.second`, and changes without a restart.
 
             See also [Configuration](../operations/configuration.md) and [Topic configs](topic-configs.md).
@@ -66,7 +66,7 @@ class NodeSettingsReferenceTest {
             | Path | A relative path starts at the working directory. `~` and `$VARIABLE` are expanded. |
             | List | A YAML list, or one string with commas between the elements, as in an environment variable. |
 
-            The memory settings follow [`VARVE_MEMORY`](../operations/sizing.md#memory) by default. The node logs a warning at start-up if
+            The memory settings follow [`VARVE_MEMORY`](resources.md#memory-budgets) by default. The node logs a warning at start-up if
             `chunk.budget.bytes`, `read.budget.bytes` and `tail.cache.bytes` leave too little direct memory for replication and for
             batches that wait for their segments.
             """;

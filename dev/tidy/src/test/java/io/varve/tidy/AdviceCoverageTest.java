@@ -21,9 +21,9 @@ class AdviceCoverageTest {
 
     @Test
     void shouldHaveATestThatFollowsTheAdviceForExactlyTheProblemsOfTheManual() {
-        String page = SourceTree.text(TREE.resolve("docs/operations.md"));
+        String page = SourceTree.text(TREE.resolve("docs/reference/health.md"));
         List<String> problems = reasons(
-                        FIRST_CELL, page.substring(page.indexOf("### Problems"), page.indexOf("### Notices")))
+                        FIRST_CELL, page.substring(page.indexOf("## Problems"), page.indexOf("## Notices")))
                 .toList();
         List<String> tested = TREE.javaFiles().stream()
                 .map(SourceTree::text)
@@ -33,12 +33,12 @@ class AdviceCoverageTest {
 
         assertThat(problems)
                 .as(
-                        "problems in docs/operations.md without a test that has @FollowsAdvice (HACKING.md#add-a-health-check)")
+                        "problems in docs/reference/health.md without a test that has @FollowsAdvice (HACKING.md#add-a-health-check)")
                 .isNotEmpty()
                 .filteredOn(reason -> !tested.contains(reason) && !UNTESTABLE.containsKey(reason))
                 .isEmpty();
         assertThat(Stream.concat(tested.stream(), UNTESTABLE.keySet().stream()))
-                .as("reasons that docs/operations.md does not list under Problems")
+                .as("reasons that docs/reference/health.md does not list under Problems")
                 .filteredOn(reason -> !problems.contains(reason))
                 .isEmpty();
         assertThat(tested)

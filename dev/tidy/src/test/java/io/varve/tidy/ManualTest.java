@@ -26,6 +26,8 @@ class ManualTest {
             "(broker/src/main/.*/diagnostics|features/.*/status)/(HealthCheck|\\w+Problems|\\w+Notices)[.]java"
                     + "|.*/src/main/.*/(StaleMetadata|MemoryWatch|ConnectionCheck)[.]java");
     private static final Pattern REASON = Pattern.compile("\"([A-Z]+(?:_[A-Z]+)+)\"");
+    private static final Pattern GUIDE = Pattern.compile("docs/(?!adr/|internals/|reference/).*");
+    private static final Pattern FEATURE_LEVEL = Pattern.compile("feature\\s+level(\\]\\(\\S+\\))?\\s+\\d");
 
     private static final SourceTree TREE = SourceTree.ofThisRepository();
     private static final List<Path> FILES = TREE.textFiles();
@@ -91,23 +93,43 @@ class ManualTest {
 
     @Test
     void shouldExplainEveryReasonOfAHealthCheck() {
-        String page = SourceTree.text(TREE.resolve("docs/operations.md"));
+        String page = SourceTree.text(TREE.resolve("docs/reference/health.md"));
         assertThat(FILES.stream()
                         .filter(file -> HEALTH_SOURCE.matcher(TREE.name(file)).matches()
                                 || (TREE.name(file).startsWith("cluster-node/src/main/")
                                         && SourceTree.text(file).contains("health.warn(")))
                         .flatMap(file -> REASON.matcher(SourceTree.text(file)).results())
                         .map(reason -> "`" + reason.group(1) + "`"))
-                .as("reasons that need a row under Problems or Notices in docs/operations.md")
+                .as("reasons that need a row under Problems or Notices in docs/reference/health.md")
                 .isNotEmpty()
                 .filteredOn(reason -> !page.contains(reason))
                 .isEmpty();
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"console", "containers", "kafka", "kubernetes", "operations", "security"})
+    @ValueSource(
+            strings = {
+                "console",
+                "containers",
+                "kafka",
+                "kubernetes",
+                "operations",
+                "security",
+                "operations/installation",
+                "operations/recovery",
+                "operations/scaling"
+            })
     void shouldKeepThePathOfAPageThatAReleaseCites(String page) {
         assertThat(TREE.resolve("docs/" + page + ".md")).exists();
+    }
+
+    @Test
+    void shouldNameFeatureLevelsOnlyInTheUpgradePageAndTheReferences() {
+        assertThat(PAGES)
+                .filteredOn(page -> GUIDE.matcher(TREE.name(page)).matches())
+                .filteredOn(page -> FEATURE_LEVEL.matcher(SourceTree.text(page)).find())
+                .as("pages that name a feature level, which docs/reference/feature-levels.md does instead")
+                .containsExactly(TREE.resolve("docs/operations/upgrade.md"));
     }
 
     @Test

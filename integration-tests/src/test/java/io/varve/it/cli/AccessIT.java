@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A running cluster gets users and rules, step by step, as docs/security.md has it. */
+/** A running cluster gets users and rules, step by step, as docs/operations/enable-security.md has it. */
 @Timeout(400)
 @Tag("release")
 class AccessIT {

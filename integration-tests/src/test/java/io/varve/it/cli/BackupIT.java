@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Runs the export and the import of docs/operations/backup.md as they are written. */
+/** Runs the export and the import of docs/operations/export.md as they are written. */
 @Tag("release")
 class BackupIT {
     @RegisterExtension
@@ -62,7 +62,7 @@ class BackupIT {
     }
 
     private Varve.Ended follow(String heading) throws IOException {
-        String commands = Files.readString(Varve.launcher().resolveSibling("docs/operations/backup.md"))
+        String commands = Files.readString(Varve.launcher().resolveSibling("docs/operations/export.md"))
                 .lines()
                 .dropWhile(line -> !line.equals("## " + heading))
                 .skip(1)

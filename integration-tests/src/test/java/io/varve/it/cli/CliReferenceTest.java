@@ -87,7 +87,7 @@ class CliReferenceTest {
             | `XDG_CONFIG_HOME` | Profiles are stored in `varve/profiles` under this directory (default: `~/.config`). |
             | `XDG_DATA_HOME` | An installation keeps its local cluster in `varve` under this directory (default: `~/.local/share`). |
             | `NO_COLOR` | If set, the output has no colours. |
-            | `VARVE_RECORD_`... | Set by `varve consume --exec` for its command, to [describe the record](../guides/queues.md#work-from-a-shell). |
+            | `VARVE_RECORD_`... | Set by `varve consume --exec` for its command, to [describe the record](queues.md#work-from-a-shell). |
             """;
 
     /** Text that Markdown shows as code: a span in backticks, a format in quotes, an option, a variable or a setting. */

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The commands for roles, partition caps and deletion protection, as docs/security.md shows them. */
+/** The commands for roles, partition caps and deletion protection, as the manual shows them. */
 @Timeout(180)
 @Tag("release")
 class RolesAndCapsIT {

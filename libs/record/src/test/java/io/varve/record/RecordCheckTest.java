@@ -29,7 +29,7 @@ class RecordCheckTest {
     private static final int MIB = 1 << 20;
     private static final int SEEDS = Integer.getInteger("record.fuzz.seeds", 1_000);
 
-    /** What Kafka's broker accepts although not every consumer can read it; docs/kafka.md lists these. */
+    /** What Kafka's broker accepts although not every consumer can read it; docs/reference/kafka.md lists these. */
     private static final String STRICTER =
             ".*(has the offset delta|needs -\\d+ bytes for (its key|its value|a header's value)"
                     + "|more than 32 bits|snappy: only . bytes remain).*";

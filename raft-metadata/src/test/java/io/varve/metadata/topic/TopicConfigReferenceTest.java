@@ -62,7 +62,7 @@ class TopicConfigReferenceTest {
             Times are in milliseconds and sizes are in bytes. You can also write them with a unit, such as `7d` or `512MiB`.
             The [node setting](node-settings.md) `topic.default.CONFIG` gives new topics a different value. That value is
             stored with the topic, so `--unset` returns to the default on this page, not to the node's. A
-            [cluster config](../operations/configuration.md#cluster-configs) of the same name ranks above the node setting.
+            [cluster config](../operations/cluster-configs.md) of the same name ranks above the node setting.
 
             ## Configs
 
@@ -75,7 +75,7 @@ class TopicConfigReferenceTest {
 
             From feature level %d, Varve validates and stores these configs, so that tools written for Kafka can set and
             change them. `varve config get` lists them only for topics that set them. See also
-            [Kafka compatibility](../kafka.md).
+            [Kafka compatibility](kafka.md).
 
             | config | description | default | valid values |
             |---|---|---|---|
@@ -100,7 +100,7 @@ class TopicConfigReferenceTest {
     private static final String GROUP_INTRODUCTION = """
             # Queue configs
 
-            This page lists every config that a queue can have. They need [feature level %d](../operations/upgrade.md#feature-levels).
+            This page lists every config that a queue can have. They need [feature level %d](feature-levels.md).
             A queue is a share group, so Kafka's tools show and change the same configs:
 
             ```
@@ -178,12 +178,12 @@ class TopicConfigReferenceTest {
 
     @Test
     void shouldNameLaterConfigsInTheTableOfFeatureLevels() throws IOException {
-        List<String> page = Files.readAllLines(Path.of("../docs/operations/upgrade.md"));
+        List<String> page = Files.readAllLines(Path.of("../docs/reference/feature-levels.md"));
         for (int level = FeatureRange.QUEUES; level <= FeatureRange.SUPPORTED.max(); level++) {
             String start = "| " + level + " |";
             String row = page.stream().filter(line -> line.startsWith(start)).collect(Collectors.joining());
             assertThat(addedAt(level).stream().map(TopicConfigKey::name))
-                    .as("configs that the row of level %d in docs/operations/upgrade.md must name", level)
+                    .as("configs that the row of level %d in docs/reference/feature-levels.md must name", level)
                     .allMatch(row::contains);
         }
     }
