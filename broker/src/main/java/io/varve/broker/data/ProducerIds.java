@@ -57,7 +57,7 @@ public final class ProducerIds implements MetadataListener {
     /**
      * Authorizes the caller, and returns the source of ids.
      *
-     * @throws BrokerException if the caller may not write idempotently
+     * @throws io.varve.broker.error.BrokerException if the caller may not write idempotently
      */
     public Supplier<CompletableFuture<Long>> of(Caller caller) {
         caller.require(Operation.OPERATION_IDEMPOTENT_WRITE, Resource.RESOURCE_CLUSTER, AccessControl.CLUSTER);

@@ -10,7 +10,7 @@ import java.security.PrivateKey;
 import java.util.List;
 import javax.net.ssl.SSLException;
 
-/** Who encrypts: BoringSSL where Netty's tcnative can be loaded, which costs less (`docs/security.md`), else Java. Stateless. */
+/** Who encrypts: BoringSSL where Netty's tcnative can be loaded, which costs less (`docs/reference/security.md`), else Java. Stateless. */
 final class TlsEngine {
 
     private static final SslProvider PROVIDER = OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK;

@@ -122,7 +122,7 @@ public final class KafkaListener implements ClientListener {
         return new KafkaListener(server, sessions);
     }
 
-    /** Returns the supported API keys with their versions and handlers. {@code docs/kafka.md} lists them for users. */
+    /** Returns the supported API keys with their versions and handlers. {@code docs/reference/kafka.md} lists them for users. */
     private static Apis apis(Broker broker, String listener, ShareSessions sessions) {
         Apis apis = new Apis();
         groups(apis, broker);

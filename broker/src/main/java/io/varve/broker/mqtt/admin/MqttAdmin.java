@@ -39,7 +39,7 @@ import java.util.function.Supplier;
 
 /**
  * Administers MQTT, on any node. Each method authorizes its caller, may be called on an event loop, and never throws. Futures complete on any thread
- * by the caller's deadline, and fail with a {@link BrokerException}. No method creates a topic. <i>Thread-safe.</i>
+ * by the caller's deadline, and fail with a {@code BrokerException}. No method creates a topic. <i>Thread-safe.</i>
  */
 public final class MqttAdmin {
     private final AdminContext context;
