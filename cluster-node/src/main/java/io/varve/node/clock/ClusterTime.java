@@ -26,6 +26,9 @@ public final class ClusterTime {
 
     private static final long SAMPLE_NANOS = 5_000_000_000L;
 
+    /** A voter that answers has a sample of at most this age. */
+    private static final long ANSWERING_NANOS = 2_000_000_000L;
+
     /** K5: a tick that is this late shows that the process was suspended. */
     private static final long LATE_MILLIS = 10_000;
 
@@ -110,7 +113,7 @@ public final class ClusterTime {
         advance(nowNanos, range);
         if (range != null) {
             if (!reading.isSettled()) {
-                settle(range);
+                settle(range, voters.size() / 2 + 1);
             }
             clamp(range);
             follow(range, voters.size() / 2 + 1);
@@ -149,7 +152,7 @@ public final class ClusterTime {
      * K6: takes over what the voters know. If one of them has kept the time, this node's downtime is no gap. Otherwise the gap begins at the
      * earliest stored time, because that node may have stamped records with it.
      */
-    private void settle(Range range) {
+    private void settle(Range range, int majority) {
         long nanos = reading.nanos();
         long running = 0;
         long stored = reading.millis() == 0 ? Long.MAX_VALUE : reading.millis();
@@ -165,6 +168,22 @@ public final class ClusterTime {
         long millis = running != 0 ? running : stored != Long.MAX_VALUE ? stored : range.earliestMillis();
         clearedMillis = copiesGaps ? 0 : millis;
         reading = new ClockReading(millis, nanos, Gaps.until(gaps, millis), true, range);
+        if (running == 0) {
+            skipDowntime(range, majority);
+        }
+    }
+
+    /**
+     * K4: a clock that is behind the resumed time is known to be wrong, so it is counted as agreeing with the others. Otherwise it would keep
+     * the resumed time in the range, and cluster time would lag by the downtime.
+     */
+    private void skipDowntime(Range range, int majority) {
+        long[] reached = samples.values().stream()
+                .mapToLong(one -> one.earliest(one.sample.wallMillis, reading.nanos()))
+                .map(millis -> millis < reading.millis() - MISSED_MILLIS ? Long.MAX_VALUE : millis)
+                .sorted()
+                .toArray();
+        clamp(new Range(Math.min(reached[reached.length - majority], range.latestMillis()), range.latestMillis()));
     }
 
     /** K3, K5 */
@@ -202,10 +221,10 @@ public final class ClusterTime {
         copies.retainAll(current);
     }
 
-    /** Counts the voters that have seen most of this period pass. */
+    /** Counts the voters that have seen most of this period pass. One that has stopped answering may have recorded the gap since. */
     private long votersWithout(Gap gap) {
         return samples.values().stream()
-                .filter(one -> one.sample.isSettled)
+                .filter(one -> one.sample.isSettled && reading.nanos() - one.receivedNanos <= ANSWERING_NANOS)
                 .filter(one -> outside(one.sample.gaps, gap) > gap.lengthMillis() / 2)
                 .count();
     }

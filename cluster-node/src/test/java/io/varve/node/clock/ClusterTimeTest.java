@@ -216,7 +216,7 @@ class ClusterTimeTest {
         start(1, 2, 3);
         stop(1, 2, 3);
         skip(DAY);
-        errors.put(2, -30 * DAY);
+        errors.put(2, -DAY * 3 / 4); // The stored time cannot show that this clock is wrong.
         start(1, 2);
         ClockReading lagging = running.get(2).reading();
         assertThat(now(2)).isLessThan(real - DAY / 2);

@@ -26,6 +26,12 @@ class ClockSimulationTest {
         run(1, 14);
     }
 
+    @ParameterizedTest
+    @ValueSource(longs = {2523, 4321, 4948, 4955})
+    void shouldPassASeedThatOnceFailed(long seed) {
+        run(seed, 1);
+    }
+
     @Test
     @Tag("release")
     void shouldDoSoForManySeeds() {
@@ -71,8 +77,9 @@ class ClockSimulationTest {
     }
 
     @Test
-    void shouldLagByTheDowntimeUntilASecondRightClockAnswers() {
+    void shouldSkipTheDowntimeIfOneOfTwoClocksIsBehindTheStoredTime() {
         ClockCluster cluster = running(3);
+        long beforeDowntime = cluster.trueMillis();
         cluster.node(1).jump(-YEAR);
         cluster.nodes.forEach(Node::stop);
         cluster.run(HOUR);
@@ -80,7 +87,10 @@ class ClockSimulationTest {
         cluster.node(2).start();
         cluster.run(5 * SECOND);
         long stamp = cluster.node(2).now();
-        assertThat(stamp).isCloseTo(cluster.trueMillis() - HOUR, within(2 * SECOND));
+        for (Node node : cluster.nodes.subList(0, 2)) {
+            assertTrueTime(cluster, node);
+            assertThat(node.ages().of(beforeDowntime)).isLessThan(12 * SECOND);
+        }
 
         cluster.node(3).start();
         cluster.run(5 * SECOND);
