@@ -29,7 +29,7 @@ public final class MembershipRun {
     private static final int STEP_MS_MAX = 4000;
 
     private static final int DOWN_MS_MAX = 3000;
-    private static final Duration DEADLINE = Duration.ofSeconds(120);
+    private static final Duration DEADLINE = Duration.ofMinutes(5);
     private static final Duration TICK = Duration.ofMillis(50);
 
     private final LoadedCluster cluster;

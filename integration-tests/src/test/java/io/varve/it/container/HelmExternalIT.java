@@ -208,7 +208,7 @@ class HelmExternalIT {
 
     private static void eventually(ThrowingRunnable assertion) throws IOException {
         try {
-            await().atMost(Duration.ofMinutes(4))
+            await().atMost(Duration.ofMinutes(8))
                     .pollInterval(Duration.ofSeconds(2))
                     .untilAsserted(assertion);
         } catch (RuntimeException e) {

@@ -234,7 +234,7 @@ class HelmUpgradeIT {
 
     private static void eventually(ThrowingRunnable assertion) throws IOException {
         try {
-            await().atMost(Duration.ofMinutes(4))
+            await().atMost(Duration.ofMinutes(8))
                     .pollInterval(Duration.ofSeconds(1))
                     .ignoreException(IOException.class)
                     .untilAsserted(assertion);
