@@ -158,7 +158,7 @@ class CliIT {
         await().atMost(Duration.ofMinutes(1))
                 .until(() -> Files.exists(names) && Files.readString(names).contains("=" + topic + " 2"));
         byte[] dumped = await().atMost(Duration.ofMinutes(1))
-                .ignoreException(IOException.class) // The node runs, and may delete a journal file that is being read.
+                .ignoreExceptionsInstanceOf(IOException.class) // The node may delete a journal file that is being read.
                 .until(() -> varve.ok("debug", "dump-records", data.toString(), "--topic", topic), bytes -> true);
         copy(dumped, "jsonl", topic + "-files", original);
     }

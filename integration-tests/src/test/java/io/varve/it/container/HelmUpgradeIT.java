@@ -236,7 +236,7 @@ class HelmUpgradeIT {
         try {
             await().atMost(Duration.ofMinutes(8))
                     .pollInterval(Duration.ofSeconds(1))
-                    .ignoreException(IOException.class)
+                    .ignoreExceptionsInstanceOf(IOException.class)
                     .untilAsserted(assertion);
         } catch (RuntimeException e) {
             throw new AssertionError(kubelet.stops() + "\n" + kubelet.lastFailure() + "\n" + kubelet.logs(""), e);

@@ -32,7 +32,7 @@ class QuickStartIT {
         assertThat(varve("topic", "describe", "greetings")).contains("LEADER", "ISR");
         assertThat(varve("partition", "state", "greetings")).contains("leader", "follower");
         await().atMost(Duration.ofMinutes(2))
-                .ignoreException(IOException.class)
+                .ignoreExceptionsInstanceOf(IOException.class)
                 .untilAsserted(() -> assertThat(varve("cluster", "health")).contains("HEALTHY yes"));
 
         try (VarveClient client = CLUSTER.client()) {

@@ -52,6 +52,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes with default memory. One of them leads everything, coordinates the group, and has all the bad clients. */
@@ -73,8 +74,8 @@ class StalledClientsIT {
     private int busy;
 
     @Test
-    void shouldServeOthersBesideStalledConsumersIdleConnectionsAndAFrozenFollower(@TempDir Path directory)
-            throws Exception {
+    void shouldServeOthersBesideStalledConsumersIdleConnectionsAndAFrozenFollower(
+            @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws Exception {
         try (ClusterProcesses cluster =
                 ClusterProcesses.format(directory, 3, (id, files) -> files.withKafka(kafkaPorts + id - 1))) {
             nodes = cluster;
@@ -132,7 +133,7 @@ class StalledClientsIT {
         for (int i = 0; i < 4; i++) {
             floods.add(background.submit(() -> write("replicated", RECORDS / 16)));
         }
-        await().atMost(Duration.ofMinutes(1))
+        await().forever() // The producer's own timeouts end a flood, which then reports its failure below.
                 .until(() -> metric("varve_budget_used_bytes{budget=\"produce\"") > 8 << 20
                         || floods.get(0).isDone());
         write("other", 1_000);
@@ -302,7 +303,7 @@ class StalledClientsIT {
     private double metric(int id, String prefix) {
         return await().atMost(Duration.ofSeconds(30))
                 .pollDelay(Duration.ZERO)
-                .ignoreException(HttpTimeoutException.class)
+                .ignoreExceptionsInstanceOf(HttpTimeoutException.class)
                 .until(() -> nodes.get(id, "/metrics").body(), Objects::nonNull)
                 .lines()
                 .filter(line -> line.startsWith(prefix))
