@@ -5,7 +5,7 @@
   <parent>
     <groupId>io.varve</groupId>
     <artifactId>varve</artifactId>
-    <version>0.6.0</version>
+    <version>0.7.0-SNAPSHOT</version>
   </parent>
 
   <artifactId>varve-replication</artifactId>

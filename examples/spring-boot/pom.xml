@@ -14,7 +14,7 @@
   <version>1</version>
 
   <properties>
-    <varve.version>0.6.0</varve.version>
+    <varve.version>0.7.0-SNAPSHOT</varve.version>
   </properties>
 
   <dependencies>

@@ -97,8 +97,11 @@ public record FeatureRange(int min, int max) {
     /** From this level on, a reassignment in progress follows a change of Kafka's throttle configs. */
     public static final int LIVE_THROTTLES = 14;
 
+    /** From this level on, nodes use the commands, configs and peer messages of the defaults that keep data, which 0.6.0 does not know. */
+    public static final int SAFE_DEFAULTS = 15;
+
     /** The levels that this release supports. */
-    public static final FeatureRange SUPPORTED = new FeatureRange(1, FULL_DISKS);
+    public static final FeatureRange SUPPORTED = new FeatureRange(1, SAFE_DEFAULTS);
 
     public boolean contains(int level) {
         return min <= level && level <= max;
