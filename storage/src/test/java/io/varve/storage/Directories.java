@@ -3,13 +3,18 @@ package io.varve.storage;
 
 import io.varve.loop.Ages;
 import io.varve.storage.file.FileStore;
+import io.varve.storage.testkit.SimFs;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.UUID;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
 
 /** Data directories for tests. */
 final class Directories {
@@ -38,6 +43,17 @@ final class Directories {
             throws LogException {
         InstantSource clock = InstantSource.fixed(Instant.ofEpochMilli(1_000_000));
         return DataDirectory.open(files, path, new DirectorySettings(ioPool, settings, clock, journal));
+    }
+
+    /** Puts the files of a zipped resource under {@link #ROOT}. */
+    static void unpack(String resource, SimFs files) throws IOException {
+        try (var zip = new ZipInputStream(Objects.requireNonNull(Directories.class.getResourceAsStream(resource)))) {
+            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                Path path = ROOT.resolve(entry.getName());
+                files.createDirectories(path.getParent());
+                files.put(path, zip.readAllBytes());
+            }
+        }
     }
 
     /** One pass of retention, as a leader makes it. */

@@ -14,10 +14,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.zip.ZipEntry;
-import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -48,14 +45,7 @@ class UnsetMaxTimestampTest {
 
     @BeforeEach
     void unpack() throws IOException {
-        try (ZipInputStream zip =
-                new ZipInputStream(Objects.requireNonNull(getClass().getResourceAsStream("/index-format-1.zip")))) {
-            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
-                Path path = Directories.ROOT.resolve(entry.getName());
-                files.createDirectories(path.getParent());
-                files.put(path, zip.readAllBytes());
-            }
-        }
+        Directories.unpack("/index-format-1.zip", files);
         directory = Directories.open(files.newProcess(), Directories.ROOT, SETTINGS);
     }
 

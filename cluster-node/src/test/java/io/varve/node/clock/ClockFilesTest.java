@@ -20,6 +20,11 @@ class ClockFilesTest {
     /** The file that release 0.5.0 wrote at {@link #TIME}. */
     private static final byte[] RELEASED = HexFormat.of().parseHex("56525652434c4b31000000088f19ec87000001a3185c5000");
 
+    /** The file in which release 0.6.0 stored {@link #GAPS}. */
+    private static final byte[] RELEASED_GAPS = HexFormat.of()
+            .parseHex("565256474150533100000028dd98be8f000001a3185c51f4"
+                    + "000001a3185c4c7c000001a3185c4ce0000001a3185c5000000001a3185c5190");
+
     private static final List<Gap> GAPS = List.of(new Gap(TIME - 900, TIME - 800), new Gap(TIME, TIME + 400));
 
     @TempDir
@@ -44,6 +49,13 @@ class ClockFilesTest {
     void shouldResumeFromTheRetentionClockOfAnEarlierRelease() throws IOException {
         Files.write(directory.resolve("retention-clock"), RELEASED);
         assertThat(files().load()).isEqualTo(new Stored(TIME, List.of(), false));
+    }
+
+    @Test
+    void shouldResumeWithTheGapsOfAnEarlierRelease() throws IOException {
+        Files.write(directory.resolve("retention-clock"), RELEASED);
+        Files.write(directory.resolve("clock-gaps"), RELEASED_GAPS);
+        assertThat(files().load()).isEqualTo(new Stored(TIME + 500, GAPS, false));
     }
 
     @Test

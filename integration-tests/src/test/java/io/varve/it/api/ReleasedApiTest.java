@@ -38,7 +38,8 @@ public class ReleasedApiTest {
                         .toList());
 
         assertThat(ApiSignatures.breaks(new TreeSet<>(Files.readAllLines(RELEASED)), current))
-                .as("changes that break released programs; keep the old member as a deprecated alias")
+                .as(
+                        "changes that break released programs; if users gain from one, give its upgrade step in the changelog, and update released-api.txt")
                 .isEmpty();
         if (System.getProperty("update-released-api") != null) {
             Files.write(RELEASED, current);

@@ -169,11 +169,11 @@ class TopicConfigReferenceTest {
 
     @Test
     void shouldAddNoConfigToAReleasedFeatureLevel() {
-        assertThat(IntStream.rangeClosed(1, 13)
+        assertThat(IntStream.rangeClosed(1, 14)
                         .map(level -> TopicConfigCatalog.acceptedAt(level).size()))
                 .as("the number of configs at each released level; add a config in TopicConfigCatalog.byLevel, at an"
                         + " unreleased level, or the metadata of old and new voters diverges")
-                .containsExactly(18, 18, 18, 18, 35, 37, 37, 37, 38, 38, 39, 42, 43);
+                .containsExactly(18, 18, 18, 18, 35, 37, 37, 37, 38, 38, 39, 42, 43, 43);
     }
 
     @Test
