@@ -38,9 +38,6 @@ public final class NodeProblems {
     /** A node reports that its scrub pass has taken more than a week (H4). */
     private static final String SCRUB_OVERDUE = "SCRUB_OVERDUE";
 
-    /** A node reports that a token without the groups claim would escape a deny. */
-    public static final String OIDC_GROUPS_OPTIONAL = "OIDC_GROUPS_OPTIONAL";
-
     /** A node reports that its clock differs from the cluster time (K9). */
     public static final String CLOCK_SKEW = "CLOCK_SKEW";
 
@@ -52,8 +49,7 @@ public final class NodeProblems {
     private static final Set<String> REPORTED_ELSEWHERE = Set.of("DISK_FULL", "DISK_NEARLY_FULL", "QUORUM_UNAVAILABLE");
 
     /** Notices that a node of release 0.5.0 would take for problems, and that its rolling restart would then wait for. */
-    private static final Set<String> NEWER_NOTICES =
-            Set.of(CLOCK_SKEW, DISK_FILLING, OIDC_GROUPS_OPTIONAL, SCRUB_OVERDUE);
+    private static final Set<String> NEWER_NOTICES = Set.of(CLOCK_SKEW, DISK_FILLING, SCRUB_OVERDUE);
 
     private NodeProblems() {}
 
@@ -84,8 +80,6 @@ public final class NodeProblems {
             case DISK_FILLING -> "`varve topic describe TOPIC` shows a topic's size; " + NextSteps.FREE_SPACE;
             case SCRUB_OVERDUE ->
                 "raise the rate with `varve config set cluster scrub.bytes.per.second=BYTES`; each MiB/s covers 590 GiB in a week";
-            case OIDC_GROUPS_OPTIONAL ->
-                "let the provider always send the claim, set oidc.require.groups.claim: true, and restart the node";
             case CLOCK_SKEW -> "synchronize the clock of node " + nodeId + " with NTP; the node needs no restart";
             case HEALING -> "`varve reassign status` shows the reassignments in progress";
             case CHECKPOINT_STALE ->

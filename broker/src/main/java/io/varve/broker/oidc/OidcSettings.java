@@ -37,6 +37,15 @@ public record OidcSettings(
 
     private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.\\d{1,3}){3}|\\[::1]");
 
+    /** When a token without the groups claim is refused. */
+    public enum GroupsRequirement {
+        /** While it could escape an enforced denial, like a token that says that its groups were left out. */
+        UNDER_DENIALS,
+        ALWAYS,
+        /** The operator knows that the provider omits the claim only for a user without groups. */
+        NEVER
+    }
+
     /**
      * What differs between providers.
      *
@@ -45,7 +54,6 @@ public record OidcSettings(
      * @param allowsClientIdAsAudience whether the claim {@code client_id} stands in for a missing {@code aud}
      * @param backchannel the scheme, host and port at which the node reaches the provider; empty for those of the issuer
      * @param consoleScopes separated by spaces
-     * @param requiresGroups whether a token without the groups claim is refused
      */
     public record Dialect(
             String nameClaim,
@@ -53,9 +61,14 @@ public record OidcSettings(
             boolean allowsClientIdAsAudience,
             String backchannel,
             String consoleScopes,
-            boolean requiresGroups) {
-        public static final Dialect DEFAULT =
-                new Dialect("preferred_username,email,name", false, false, "", "openid profile email", false);
+            GroupsRequirement requiresGroups) {
+        public static final Dialect DEFAULT = new Dialect(
+                "preferred_username,email,name",
+                false,
+                false,
+                "",
+                "openid profile email",
+                GroupsRequirement.UNDER_DENIALS);
     }
 
     /** With the default dialect. */

@@ -9,6 +9,7 @@ import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.JWTParser;
 import com.nimbusds.jwt.SignedJWT;
 import io.varve.broker.oidc.OidcException.Kind;
+import io.varve.broker.oidc.OidcSettings.GroupsRequirement;
 import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.access.ClientPrincipal;
 import java.nio.charset.StandardCharsets;
@@ -225,6 +226,9 @@ final class ParsedToken {
         if (name.isEmpty()) {
             return false;
         }
+        if (claim(name) == null && settings.dialect().requiresGroups() == GroupsRequirement.UNDER_DENIALS) {
+            return true;
+        }
         Map<?, ?> elsewhere = claims.getClaim("_claim_names") instanceof Map<?, ?> names ? names : Map.of();
         boolean hasOverage = elsewhere.containsKey("groups")
                 || "true".equalsIgnoreCase(String.valueOf(claims.getClaim("hasgroups")));
@@ -260,7 +264,7 @@ final class ParsedToken {
     /** A claim of another form is refused, because a client without its groups would escape their denials. */
     private Set<String> groups() {
         Object value = settings.groupsClaim().isEmpty() ? null : claim(settings.groupsClaim());
-        if (value == null && settings.dialect().requiresGroups()) {
+        if (value == null && settings.dialect().requiresGroups() == GroupsRequirement.ALWAYS) {
             throw invalid("the token lacks the claim " + settings.groupsClaim()
                     + ", which oidc.require.groups.claim demands: request the scope that adds it, or let the provider"
                     + " always send it");

@@ -14,7 +14,7 @@ import java.util.TreeSet;
  * @param groups iterated in alphabetical order
  * @param expiresMillis since 1970; the token is valid before this time
  * @param displayName short and safe to print, or empty; its user may have chosen it, so it must decide nothing
- * @param omitsGroups whether the token says that the provider has left groups out
+ * @param omitsGroups whether the provider may have left groups out, because the token says so or lacks the claim
  */
 public record VerifiedToken(
         String principal,

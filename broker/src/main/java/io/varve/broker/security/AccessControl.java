@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.security;
 
-import io.varve.broker.oidc.OidcSettings;
 import io.varve.broker.quota.Quotas;
 import io.varve.loop.LoopClock;
 import io.varve.metadata.access.AccessMode;
@@ -97,19 +96,12 @@ public final class AccessControl {
             return "";
         }
         return rules().groupDenial()
-                .map(acl -> "the provider has left the groups out of the token of " + TokenText.named(proof)
-                        + " (_claim_names or hasgroups), so the node cannot tell whether the denials of "
-                        + acl.principal() + " apply: let the provider send only the groups that are assigned to this"
-                        + " application, or remove the denials of roles that have groups as members")
+                .map(
+                        acl -> "the provider has left the groups out of the token of " + TokenText.named(proof)
+                                + ", so the node cannot tell whether the denials of " + acl.principal()
+                                + " apply: let the provider always send the groups claim, with only the groups that are assigned to this"
+                                + " application, or set oidc.require.groups.claim: false if it omits the claim only for users without groups")
                 .orElse("");
-    }
-
-    /** Returns whether a token can escape an enforced denial by lacking the groups claim. */
-    public boolean hasEscapableDenials(OidcSettings settings) {
-        return !settings.groupsClaim().isEmpty()
-                && !settings.dialect().requiresGroups()
-                && isEnforcing()
-                && rules().groupDenial().isPresent();
     }
 
     public DenialLog denials() {

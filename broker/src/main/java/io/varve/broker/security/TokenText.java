@@ -59,11 +59,11 @@ public final class TokenText {
 
     /** Returns why the token may lack a role that it was meant to have; empty if nothing suggests that. */
     private static String note(Credential proof, Roles roles) {
-        if (proof.omitsGroups()) {
-            return "the provider has left groups out of the token, so their roles do not apply";
-        }
         if (!roles.haveGroups()) {
             return "";
+        }
+        if (proof.omitsGroups()) {
+            return "the provider has left groups out of the token, so their roles do not apply";
         }
         for (String group : proof.groups()) {
             Optional<String> member = roles.similarGroup(group);

@@ -55,7 +55,7 @@ class HealthCheckTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"DISK_FILLING", "OIDC_GROUPS_OPTIONAL", "SCRUB_OVERDUE"})
+    @ValueSource(strings = {"DISK_FILLING", "SCRUB_OVERDUE"})
     void shouldReportANewerNoticeSoThatNoOlderNodeTakesItForAProblem(String reason) {
         become(whole());
         var report = InspectDiskResponse.newBuilder().setDisk(NodeDisk.getDefaultInstance());

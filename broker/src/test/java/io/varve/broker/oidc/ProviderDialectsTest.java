@@ -10,6 +10,7 @@ import com.nimbusds.jwt.JWTClaimsSet;
 import io.varve.broker.fixture.BadToken;
 import io.varve.broker.fixture.TestIssuer;
 import io.varve.broker.oidc.OidcSettings.Dialect;
+import io.varve.broker.oidc.OidcSettings.GroupsRequirement;
 import java.io.IOException;
 import java.net.URI;
 import java.text.ParseException;
@@ -44,7 +45,7 @@ class ProviderDialectsTest {
                 words.contains("client"),
                 words.contains("backchannel") ? backchannel : "",
                 Dialect.DEFAULT.consoleScopes(),
-                words.contains("groups"));
+                words.contains("groups") ? GroupsRequirement.ALWAYS : Dialect.DEFAULT.requiresGroups());
     }
 
     private OidcSettings withClaims(String subject, String groups) {
@@ -176,8 +177,9 @@ class ProviderDialectsTest {
             true  | teams        | "_claim_names":{"teams":"src1"},"teams":["some"]
             true  | access.roles | "_claim_names":{"access":"src1"}
             false | roles        | "_claim_names":{"groups":"src1"},"roles":["reader"]
-            false | groups       | "_claim_names":{"address":"src1","group":"src1"}
-            false | groups       | "hasgroups":false
+            true  | groups       | "hasgroups":false
+            false | groups       | "_claim_names":{"address":"src1","group":"src1"},"groups":[]
+            false | groups       | "hasgroups":false,"groups":[]
             false | ''           | "_claim_names":{"groups":"src1"}
             """)
     void shouldNoticeThatGroupsWereLeftOut(boolean omits, String claim, String json) throws ParseException {

@@ -10,7 +10,6 @@ import io.varve.broker.fixture.TestImage;
 import io.varve.broker.fixture.TestIssuer;
 import io.varve.broker.fixture.TestSecurity;
 import io.varve.broker.oidc.OidcProvider;
-import io.varve.broker.oidc.OidcSettings;
 import io.varve.broker.oidc.VerifiedToken;
 import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.access.AclEntry;
@@ -153,21 +152,16 @@ class SingleSignOnTest {
     }
 
     @Test
-    void shouldReportThatADenialCanBeEscapedUntilTheGroupsClaimIsRequired() {
+    void shouldRefuseATokenThatLacksTheGroupsClaimOnlyWhileItCouldEscapeADenial() {
+        String header = "Bearer " + issuer.sign(issuer.header(), issuer.claims("alice"));
         security.enforce().allow("*", Operation.OPERATION_ALL, Resource.RESOURCE_TOPIC, "*");
         role("readers", "Group:staff", Resource.RESOURCE_TOPIC, "logs", true);
-        assertThat(security.control.hasEscapableDenials(issuer.settings())).isFalse();
+        assertThat(byHeader(header, true).join().seesTopic("pay")).isTrue();
 
         role("guests", "Group:contractors", Resource.RESOURCE_TOPIC, "pay", false);
-        assertThat(byHeader("Bearer " + issuer.sign(issuer.header(), issuer.claims("alice")), true)
-                        .join()
-                        .seesTopic("pay"))
-                .isTrue();
-        assertThat(security.control.hasEscapableDenials(issuer.settings())).isTrue();
 
-        var required = new OidcSettings.Dialect("", false, false, "", "openid", true);
-        assertThat(security.control.hasEscapableDenials(issuer.settings(required)))
-                .isFalse();
+        assertThatThrownBy(byHeader(header, true)::join)
+                .hasMessageContainingAll("Role:guests", "oidc.require.groups.claim");
     }
 
     @Test

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
-import io.varve.broker.diagnostics.NodeProblems;
 import io.varve.broker.listener.CallObserver;
 import io.varve.broker.listener.ListenerPolicy;
 import io.varve.broker.oidc.OidcProvider;
@@ -47,7 +46,6 @@ final class AccessStep implements NodeStep {
     private static final Logger LOG = LoggerFactory.getLogger(AccessStep.class);
     private static final String COMPONENT = "access";
     private static final String PROVIDER = "oidc";
-    private static final String GROUPS_CLAIM = "groups claim";
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
     private static final long SETUP_RETRY_MILLIS = 100;
 
@@ -141,7 +139,6 @@ final class AccessStep implements NodeStep {
             OidcProvider started = new OidcProvider(settings, controller.clock()::currentTimeMillis, System::nanoTime);
             started.refreshIfDue();
             timer.every("refreshing the OpenID provider's keys", CHECK_INTERVAL, () -> checkProvider(started));
-            timer.every("checking the denials of groups", CHECK_INTERVAL, () -> checkGroupsClaim(settings));
             return started;
         } catch (IOException e) {
             throw new StartFailure(
@@ -159,18 +156,6 @@ final class AccessStep implements NodeStep {
             health.clear(PROVIDER);
         } else {
             health.warn(PROVIDER, "OIDC_PROVIDER_UNAVAILABLE", problem);
-        }
-    }
-
-    private void checkGroupsClaim(OidcSettings settings) {
-        if (control().hasEscapableDenials(settings)) {
-            health.warn(
-                    GROUPS_CLAIM,
-                    NodeProblems.OIDC_GROUPS_OPTIONAL,
-                    "a role with a group as a member has a deny, which a token without the claim "
-                            + settings.groupsClaim() + " escapes");
-        } else {
-            health.clear(GROUPS_CLAIM);
         }
     }
 

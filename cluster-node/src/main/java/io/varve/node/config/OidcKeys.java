@@ -3,6 +3,7 @@ package io.varve.node.config;
 
 import io.varve.broker.oidc.OidcSettings;
 import io.varve.broker.oidc.OidcSettings.Dialect;
+import io.varve.broker.oidc.OidcSettings.GroupsRequirement;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
@@ -60,11 +61,13 @@ final class OidcKeys {
             "the name of a claim, or empty",
             "The claim that lists a token's groups, which roles can have as members. Dots select a nested claim, as in"
                     + " realm_access.roles. If it is empty, groups are ignored.");
-    private static final SettingKey<Boolean> REQUIRE_GROUPS = SettingKey.flag(
+    private static final SettingKey<String> REQUIRE_GROUPS = text(
             "oidc.require.groups.claim",
-            false,
-            "Whether a token without the claim oidc.groups.claim is refused. Otherwise it has no groups, and escapes the"
-                    + " denies of their roles. An empty list is accepted.");
+            value -> value.strip().equalsIgnoreCase("auto") ? "auto" : Boolean.toString(SettingKey.isTrue(value)),
+            "auto",
+            "auto, true, false",
+            "Whether a token without the claim oidc.groups.claim is refused. With auto, it is refused while a role with a group as a"
+                    + " member has an enforced deny. With false, it has no groups. An empty list is always accepted.");
     private static final SettingKey<String> PREFIX = text(
             "oidc.principal.prefix",
             OidcKeys::prefix,
@@ -138,7 +141,11 @@ final class OidcKeys {
                 values.take(CLIENT_AS_AUDIENCE),
                 values.take(BACKCHANNEL),
                 values.take(CONSOLE_SCOPES),
-                values.take(REQUIRE_GROUPS));
+                switch (values.take(REQUIRE_GROUPS)) {
+                    case "true" -> GroupsRequirement.ALWAYS;
+                    case "false" -> GroupsRequirement.NEVER;
+                    default -> GroupsRequirement.UNDER_DENIALS;
+                });
 
         RawSetting givenIssuer = values.takeRaw(ISSUER.name());
         boolean hasIssuer = givenIssuer != null && !givenIssuer.text().isBlank();
@@ -151,7 +158,7 @@ final class OidcKeys {
         if (secretFile != null && client.isEmpty()) {
             values.problem("oidc.console.client.id must be set with oidc.console.client.secret.file");
         }
-        if (dialect.requiresGroups() && groupsClaim.isEmpty()) {
+        if (dialect.requiresGroups() == GroupsRequirement.ALWAYS && groupsClaim.isEmpty()) {
             values.problem("oidc.groups.claim must name a claim while oidc.require.groups.claim is set");
         }
         if (dialect.allowsUntyped() && audiences.contains(client)) {

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
@@ -13,8 +11,6 @@ import io.varve.proto.v1.AccessMode;
 import io.varve.proto.v1.AccessRule;
 import io.varve.proto.v1.ChangeRoleMembersRequest;
 import io.varve.proto.v1.ChangeRulesRequest;
-import io.varve.proto.v1.ClusterProblem;
-import io.varve.proto.v1.DescribeClusterRequest;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import io.varve.proto.v1.RoleServiceGrpc;
@@ -35,25 +31,24 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Timeout(120)
 class GroupsClaimTest {
-    private static final String NOTICE = "OIDC_GROUPS_OPTIONAL";
-
     @Test
-    void shouldShowANoticeUntilTheNodeRequiresTheClaim(@TempDir Path directory) throws Exception {
+    void shouldRefuseATokenWithoutTheClaimUnderADenialUntilTheOperatorAllowsIt(@TempDir Path directory)
+            throws Exception {
         try (TestIssuer issuer = new TestIssuer()) {
-            String oidc = "oidc: {issuer: '" + issuer.url() + "', audience: varve, require.groups.claim: %s}";
-            try (TestNode node = TestNode.start(directory, oidc.formatted(false))) {
+            String oidc = "oidc: {issuer: '" + issuer.url() + "', audience: varve%s}";
+            String withoutClaim = issuer.sign(issuer.header(), issuer.claims("alice"));
+            try (TestNode node = TestNode.start(directory, oidc.formatted(""))) {
+                whoAmI(node, withoutClaim);
                 denyAGroup(node, directory);
 
-                whoAmI(node, issuer.sign(issuer.header(), issuer.claims("alice")));
-                await().until(() -> notices(node).contains(NOTICE));
-            }
-            try (TestNode node = TestNode.startFormatted(List.of(TestNode.config(directory, oidc.formatted(true))))
-                    .get(0)) {
                 whoAmI(node, issuer.accessToken("bob"));
-
-                assertThatThrownBy(() -> whoAmI(node, issuer.sign(issuer.header(), issuer.claims("alice"))))
-                        .hasMessageContainingAll("UNAUTHENTICATED", "lacks the claim groups");
-                assertThat(notices(node)).doesNotContain(NOTICE);
+                assertThatThrownBy(() -> whoAmI(node, withoutClaim))
+                        .hasMessageContainingAll("UNAUTHENTICATED", "oidc.require.groups.claim: false");
+            }
+            try (TestNode node = TestNode.startFormatted(
+                            List.of(TestNode.config(directory, oidc.formatted(", require.groups.claim: false"))))
+                    .get(0)) {
+                whoAmI(node, withoutClaim);
             }
         }
     }
@@ -81,12 +76,6 @@ class GroupsClaimTest {
         security.setAccessMode(SetAccessModeRequest.newBuilder()
                 .setMode(AccessMode.ACCESS_MODE_ENFORCE)
                 .build());
-    }
-
-    private static List<String> notices(TestNode node) {
-        return node.cluster().describeCluster(DescribeClusterRequest.getDefaultInstance()).getNoticesList().stream()
-                .map(ClusterProblem::getReason)
-                .toList();
     }
 
     private static void whoAmI(TestNode node, String token) {

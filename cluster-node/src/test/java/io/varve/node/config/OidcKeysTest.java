@@ -7,6 +7,7 @@ import static io.varve.node.config.ConfigReaderTest.read;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.broker.oidc.OidcSettings;
+import io.varve.broker.oidc.OidcSettings.GroupsRequirement;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -48,7 +49,12 @@ class OidcKeysTest {
                                 + " console.scopes: 'openid, groups  offline_access', require.groups.claim: true}")
                         .dialect())
                 .isEqualTo(new OidcSettings.Dialect(
-                        "upn", true, true, "https://keycloak:8443", "openid groups offline_access", true));
+                        "upn",
+                        true,
+                        true,
+                        "https://keycloak:8443",
+                        "openid groups offline_access",
+                        GroupsRequirement.ALWAYS));
     }
 
     @ParameterizedTest
