@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import io.varve.client.Consumer;
 import io.varve.client.ConsumerRecord;
-import io.varve.client.Isolation;
 import io.varve.client.NewTopic;
 import io.varve.client.Producer;
 import io.varve.client.ProducerRecord;
@@ -25,9 +24,8 @@ public class ExactlyOnce {
     public static void main(String[] args) {
         String bootstrap = System.getenv().getOrDefault("VARVE_BOOTSTRAP", "localhost:7171");
         try (VarveClient client = VarveClient.builder().bootstrap(bootstrap).build();
-                Consumer<String, String> customer = client.consumer(Serde.string(), Serde.string())
-                        .isolation(Isolation.READ_COMMITTED)
-                        .build()) {
+                Consumer<String, String> customer =
+                        client.consumer(Serde.string(), Serde.string()).build()) {
             // If a topic exists, createTopics reports that in its result and does not throw.
             client.admin()
                     .createTopics(List.of(NewTopic.of(ORDERS, 1), NewTopic.of(INVOICES.topic(), 1)))

@@ -189,6 +189,7 @@ def consume(group: str, topics: list[str], handle: RecordHandler, stop: threadin
 
     It then commits the handled records and leaves the group. `fields` are further fields of ConsumeRequest."""
     first, connection = ConsumeRequest(group=group, topics=topics, **fields), _Connection()
+    first.read_committed = not first.read_uncommitted  # Nodes of release 0.6.0 have another default.
     failures: list[Exception] = []  # The handler's exception must not be taken for a failure of the stream.
 
     def is_stopping() -> bool:

@@ -40,7 +40,7 @@ final class KafkaOptionHints {
                     Map.entry("-e", "omit it: the command stops at the end of the topic unless you add -F"),
                     Map.entry("-C", "omit it: varve consume TOPIC"),
                     Map.entry("-J", "use -o jsonl"),
-                    Map.entry("--read-committed", "use --isolation read_committed"),
+                    Map.entry("--read-committed", "omit it: the command reads only committed records by default"),
                     Map.entry("-K", "use -f '%k:%v\\n' to print keys"),
                     Map.entry("--property", "use -f to choose what is printed, for example -f '%k %v\\n'"),
                     Map.entry("-G", "use -g GROUP to consume as a member of a consumer group")),

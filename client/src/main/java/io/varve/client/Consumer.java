@@ -123,8 +123,8 @@ public interface Consumer<K, V> extends AutoCloseable {
      * every poll throws it until you seek that partition.
      *
      * @throws io.varve.client.errors.WakeupException if {@link #wakeup} was called
-     * @throws io.varve.client.errors.OffsetOutOfRangeException if a position is out of range and the policy is
-     *     {@link OutOfRange#FAIL}
+     * @throws io.varve.client.errors.OffsetOutOfRangeException if records were deleted before they were read, or a
+     *     position is otherwise out of range; see {@link OutOfRange}
      * @throws io.varve.client.errors.UnknownTopicOrPartitionException if an assigned partition does not exist
      * @throws io.varve.client.errors.CorruptRecordException if a batch is corrupt; the message names its offset
      * @throws io.varve.client.errors.SerializationException if a key or value cannot be deserialized

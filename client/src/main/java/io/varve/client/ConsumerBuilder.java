@@ -26,8 +26,8 @@ public final class ConsumerBuilder<K, V> {
     private final Serde<V> valueSerde;
     private final Supplier<ProducerBuilder<byte[], byte[]>> producers;
     private Start start = Start.NONE;
-    private OutOfRange outOfRange = OutOfRange.NEAREST_AND_REPORT;
-    private Isolation isolation = Isolation.READ_UNCOMMITTED;
+    private OutOfRange outOfRange = OutOfRange.FAIL_IF_DELETED;
+    private Isolation isolation = Isolation.READ_COMMITTED;
     private int maxPollRecords = 500;
     private long prefetchBytes = 8L << 20;
     private @Nullable String group;
@@ -102,7 +102,7 @@ public final class ConsumerBuilder<K, V> {
 
     /**
      * Sets what the consumer does when a position is out of range. The default is
-     * {@link OutOfRange#NEAREST_AND_REPORT}.
+     * {@link OutOfRange#FAIL_IF_DELETED}. With {@link OutOfRange#NEAREST_AND_REPORT}, it skips deleted records.
      */
     public ConsumerBuilder<K, V> onOutOfRange(OutOfRange value) {
         outOfRange = value;
@@ -111,8 +111,8 @@ public final class ConsumerBuilder<K, V> {
 
     /**
      * Sets which records of transactions the consumer reads, like Kafka's {@code isolation.level}. The default is
-     * {@link Isolation#READ_UNCOMMITTED}. With {@link Isolation#READ_COMMITTED}, offset lookups end at the last stable
-     * offset, and the consumer waits for an open transaction that holds an offset of its group before it resumes there.
+     * {@link Isolation#READ_COMMITTED}, with which offset lookups end at the last stable offset,
+     * and the consumer waits for an open transaction that holds an offset of its group before it resumes there.
      */
     public ConsumerBuilder<K, V> isolation(Isolation value) {
         isolation = value;

@@ -15,7 +15,13 @@ public enum OutOfRange {
     FAIL,
     /**
      * The consumer continues at the nearest existing offset and logs a warning with both offsets. If the topic was
-     * deleted and recreated, it continues at the beginning. This is the default.
+     * deleted and recreated, it continues at the beginning.
      */
-    NEAREST_AND_REPORT
+    NEAREST_AND_REPORT,
+    /**
+     * As {@link #FAIL} if records were deleted before the consumer read them, and otherwise as
+     * {@link #NEAREST_AND_REPORT}. The exception has their number and the command that resets the group. This is the
+     * default.
+     */
+    FAIL_IF_DELETED
 }

@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
  * }
  * }</pre>
  *
- * <p>Only consumers with {@link Isolation#READ_COMMITTED} are protected from the records of open and aborted
- * transactions.
+ * <p>Consumers do not see the records of open and aborted transactions, unless they choose
+ * {@link Isolation#READ_UNCOMMITTED}, which is the default of Kafka's Java client.
  *
  * <p><i>Thread-safe.</i> Several threads can send in one transaction. The blocking methods throw
  * {@link IllegalStateException} inside a send callback, where they would deadlock.

@@ -244,10 +244,18 @@ class ConsumerTest extends NodeFixture {
         try (Consumer<String, String> c = consumer().build()) {
             c.assign(List.of(T0));
             c.seek(T0, 10);
-            assertThat(read(c, 50)).isEqualTo(values(50, 100));
+            assertThatThrownBy(() -> c.poll(LONG))
+                    .isInstanceOf(OffsetOutOfRangeException.class)
+                    .hasMessageContaining("40 records of t:0 were deleted");
             c.seek(T0, 500);
             assertThat(c.poll(Duration.ofMillis(200)).isEmpty()).isTrue();
             assertThat(c.position(T0)).isEqualTo(100);
+        }
+        try (Consumer<String, String> c =
+                consumer().onOutOfRange(OutOfRange.NEAREST_AND_REPORT).build()) {
+            c.assign(List.of(T0));
+            c.seek(T0, 10);
+            assertThat(read(c, 50)).isEqualTo(values(50, 100));
         }
         try (Consumer<String, String> c =
                 consumer().onOutOfRange(OutOfRange.FAIL).build()) {

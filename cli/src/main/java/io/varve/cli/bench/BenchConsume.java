@@ -12,6 +12,8 @@ import io.varve.cli.Units;
 import io.varve.client.Consumer;
 import io.varve.client.ConsumerRecord;
 import io.varve.client.ConsumerRecords;
+import io.varve.client.Isolation;
+import io.varve.client.OutOfRange;
 import io.varve.client.TopicDescription;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
@@ -101,6 +103,8 @@ final class BenchConsume extends ReportCommand {
 
     private BenchReport read(VarveClient client, List<TopicPartition> partitions, long wanted, AtomicBoolean stopped) {
         try (Consumer<byte[], byte[]> consumer = client.consumer()
+                        .isolation(Isolation.READ_UNCOMMITTED) // It reads to the high watermarks.
+                        .onOutOfRange(OutOfRange.NEAREST_AND_REPORT)
                         .prefetch(prefetch)
                         .maxPollRecords(RECORDS_PER_POLL)
                         .build();

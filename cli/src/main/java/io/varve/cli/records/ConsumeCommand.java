@@ -47,11 +47,11 @@ import picocli.CommandLine.Parameters;
             "  # Run a program for each record of a queue, eight at a time.",
             "  varve consume mails --queue mailers -F --exec ./send --concurrency 8",
             "  # Copy a topic exactly, without aborted and open transactions.",
-            "  varve consume orders --isolation read_committed -o jsonl | varve produce copy -f jsonl",
+            "  varve consume orders -o jsonl | varve produce copy -f jsonl",
             "",
             "Positions (--from, --to):",
-            "  beginning, end          the log start offset, the high watermark",
-            "                          (with read_committed, the last stable offset)",
+            "  beginning, end          the log start offset, the last stable offset",
+            "                          (with read_uncommitted, the high watermark)",
             "  42                      an offset",
             "  @2026-01-31T12:00:00Z   the first record at or after this time",
             "  @2026-01-31             the same for midnight UTC",
@@ -141,6 +141,12 @@ public final class ConsumeCommand extends ClientCommand {
                             + " only to partitions without a committed offset. Cannot be combined with --to, --tail or -p.")
     private @Nullable String group;
 
+    @Option(
+            names = "--skip-deleted",
+            description =
+                    "With --group, continue at the log start offset if records were deleted before the group read them (default: fail).")
+    private boolean skipsDeleted;
+
     @Mixin
     private QueueOptions queue = new QueueOptions();
 
@@ -150,8 +156,8 @@ public final class ConsumeCommand extends ClientCommand {
             converter = IsolationOption.class,
             description =
                     "With read_committed, skip the records of aborted transactions, and treat the first open transaction as the end of a"
-                            + " partition. With read_uncommitted, print all records (default: read_uncommitted).")
-    private Isolation isolation = Isolation.READ_UNCOMMITTED;
+                            + " partition. With read_uncommitted, print all records (default: read_committed).")
+    private Isolation isolation = Isolation.READ_COMMITTED;
 
     @Option(
             names = "--rack",
@@ -240,6 +246,7 @@ public final class ConsumeCommand extends ClientCommand {
                                         topics.stream().distinct().toList(),
                                         request.from().start(),
                                         follow,
+                                        skipsDeleted,
                                         limit == null ? Long.MAX_VALUE : limit,
                                         request.view()),
                                 resume)
@@ -287,6 +294,9 @@ public final class ConsumeCommand extends ClientCommand {
             throw CommandFailure.usage(
                     "--from, --tail, --partitions and --group cannot be combined with --resume",
                     "omit those options, or omit --resume");
+        }
+        if (skipsDeleted && group == null) {
+            throw CommandFailure.usage("--skip-deleted requires --group", "add -g GROUP, or omit it");
         }
         if (follow && to != null) {
             throw CommandFailure.usage("--follow cannot be combined with --to " + to, "omit one of them");

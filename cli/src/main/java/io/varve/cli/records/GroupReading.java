@@ -10,10 +10,12 @@ import io.varve.client.Consumer;
 import io.varve.client.ConsumerRecord;
 import io.varve.client.ConsumerRecords;
 import io.varve.client.OffsetAndMetadata;
+import io.varve.client.OutOfRange;
 import io.varve.client.Start;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
 import io.varve.client.errors.CorruptRecordException;
+import io.varve.client.errors.OffsetOutOfRangeException;
 import io.varve.client.errors.UnknownMemberIdException;
 import io.varve.client.errors.WakeupException;
 import java.io.IOException;
@@ -24,6 +26,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -41,7 +44,14 @@ final class GroupReading {
      *
      * @param from where to start in a partition without a committed offset
      */
-    record Request(String group, List<String> topics, Start from, boolean follow, long limit, LogBounds.View view) {}
+    record Request(
+            String group,
+            List<String> topics,
+            Start from,
+            boolean follow,
+            boolean skipsDeleted,
+            long limit,
+            LogBounds.View view) {}
 
     private final Console console;
     private final RecordPrinter printer;
@@ -68,6 +78,7 @@ final class GroupReading {
                 .group(request.group())
                 .startFrom(request.from())
                 .isolation(request.view().isolation())
+                .onOutOfRange(request.skipsDeleted() ? OutOfRange.NEAREST_AND_REPORT : OutOfRange.FAIL_IF_DELETED)
                 .maxPollRecords((int) Math.min(RECORDS_PER_POLL, request.limit()))
                 .build();
         Runnable stop = () -> {
@@ -105,9 +116,7 @@ final class GroupReading {
         LogBounds bounds = LogBounds.forReading(client.admin(), partitions, request.view(), notices);
         for (TopicPartition partition : partitions) {
             logs.put(partition, bounds.log(partition));
-            if (bounds.end(partition) > bounds.start(partition)) {
-                ends.put(partition, bounds.end(partition));
-            }
+            ends.put(partition, bounds.end(partition));
             if (!request.follow()) {
                 bounds.openTransaction(partition).ifPresent(notices::add);
             }
@@ -134,6 +143,9 @@ final class GroupReading {
             MalformedBatch batch = MalformedBatch.of(e);
             Reading.end(printer, console);
             throw Failures.of(e).withHint(resume.inGroup(request.group(), batch, printed));
+        } catch (OffsetOutOfRangeException e) {
+            Reading.end(printer, console);
+            throw Failures.of(e).withHint(e.details().hint() + ", or add --skip-deleted");
         } catch (WakeupException e) {
             // Ctrl-C.
         }
@@ -149,7 +161,7 @@ final class GroupReading {
         }
     }
 
-    /** Returns the partitions whose committed offset is below the planned end. One without a committed offset is finished only with --from end. */
+    /** Returns the partitions whose committed offset is below the planned end. One without a committed offset is finished if it is empty, or with --from end. */
     private Set<TopicPartition> unfinished(VarveClient client) {
         Map<TopicPartition, OffsetAndMetadata> offsets =
                 client.admin().groups().listOffsets(request.group()).join();
@@ -157,7 +169,10 @@ final class GroupReading {
         Set<TopicPartition> unfinished = new HashSet<>();
         ends.forEach((partition, end) -> {
             OffsetAndMetadata position = offsets.get(partition);
-            if (position == null ? !fromEnd : position.offset() < end) {
+            if (position == null
+                    ? !fromEnd
+                            && end > Objects.requireNonNull(logs.get(partition)).startOffset()
+                    : position.offset() < end) {
                 unfinished.add(partition);
             }
         });

@@ -86,7 +86,7 @@ export class DownloadAll extends Component {
           `Saved only the first ${plural(saved, "record")}: a download ends at ${bytes(FILE_BYTES)}. For more, use varve consume -o jsonl.`,
         )
       : `Saved ${plural(saved, "record")} (${bytes(size)}).`;
-    const warning = `The file has ${plural(uncommitted, "record")} of transactions that were aborted or may be open. Select Read committed to omit them.`;
+    const warning = `The file has ${plural(uncommitted, "record")} of transactions that were aborted or may be open. Clear Read uncommitted to omit them.`;
     return uncommitted === 0 ? summary : [summary, " ", state("warn", warning)];
   }
 

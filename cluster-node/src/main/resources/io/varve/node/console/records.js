@@ -11,7 +11,7 @@ import { PAGE_SIZES, Search } from "./search.js";
 import { Tail } from "./tail.js";
 
 const SHOWN_ERRORS = 5;
-const MORE_FILTERS = ["key", "headerContains", "partition", "matchCase", "committed", "stored"];
+const MORE_FILTERS = ["key", "headerContains", "partition", "matchCase", "uncommitted", "stored"];
 const STARTS = { newest: "the newest", oldest: "the oldest", offset: "an offset", time: "a time" };
 
 function alerts(errors) {
@@ -212,7 +212,7 @@ class Records extends Component {
             "span",
             { class: "row" },
             checkbox("Match case", "matchCase", initial),
-            checkbox("Read committed", "committed", initial),
+            checkbox("Read uncommitted", "uncommitted", initial),
             checkbox("Stored bytes only", "stored", initial),
           ),
         ),

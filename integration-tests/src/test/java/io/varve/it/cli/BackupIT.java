@@ -38,9 +38,10 @@ class BackupIT {
             begin(producer, "aborted").close();
             begin(producer, "committed").commit();
             try (Transaction<String, String> open = begin(producer, "open")) {
-                Varve.Ended uncommitted = varve.run("consume", "orders", "-o", "jsonl");
-                assertThat(uncommitted.text()).contains("aborted", "committed", "open");
-                assertThat(uncommitted.err()).contains("records of aborted transactions", "that is open in orders-0");
+                assertThat(varve.run("consume", "orders").text()).isEqualTo("committed\n");
+                assertThat(varve.run("consume", "orders", "--isolation", "read_uncommitted")
+                                .text())
+                        .contains("aborted", "committed", "open");
 
                 assertThat(follow("Export a topic").err())
                         .contains("where a transaction was open")

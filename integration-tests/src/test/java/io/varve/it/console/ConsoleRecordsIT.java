@@ -238,7 +238,6 @@ class ConsoleRecordsIT {
         browser.looksRight("tail");
 
         browser.click("More filters")
-                .click("committed")
                 .click("valueContains")
                 .type("number 1999\n")
                 .sees("● Live", "No new records yet");
@@ -254,7 +253,7 @@ class ConsoleRecordsIT {
         }
         produce(nodes, 0, 3000);
         assertThat(browser.sees("Received 1 record", "k1999 number 1999")).doesNotContain("Skipped", "aborted");
-        browser.click("committed")
+        browser.click("uncommitted")
                 .click("Search")
                 .sees("2 records; no more results", "aborted number", "aborted transaction");
     }

@@ -4,6 +4,7 @@ package io.varve.spring.autoconfigure;
 import io.varve.client.ConsumerRecord;
 import io.varve.client.Delivery;
 import io.varve.client.Listen;
+import io.varve.client.OutOfRange;
 import io.varve.client.Retry;
 import io.varve.client.Serde;
 import io.varve.client.Start;
@@ -132,6 +133,7 @@ final class ListenerMethods implements SmartInitializingSingleton {
         var consumer = client.consumer(handler.keys, handler.values)
                 .group(resolve(annotation.group()))
                 .startFrom(settings.startFrom() == VarveProperties.StartFrom.EARLIEST ? Start.EARLIEST : Start.LATEST)
+                .onOutOfRange(settings.skipDeleted() ? OutOfRange.NEAREST_AND_REPORT : OutOfRange.FAIL_IF_DELETED)
                 .isolation(settings.isolation());
         return () -> consumer.listen(topics, record -> handler.call(record, record), options);
     }

@@ -91,6 +91,8 @@ record VarveProperties(
      * @param autoStartup Whether the listeners start with the application.
      * @param startFrom Where a consumer group starts in a partition without a committed offset.
      * @param isolation Whether a consumer group reads the records of open and aborted transactions.
+     * @param skipDeleted Whether a consumer group skips records that were deleted before it read them, instead of
+     *     stopping.
      * @param retries How often a consumer group's listener retries a record.
      * @param backoff Pause before the first retry. It doubles with each retry, up to one minute.
      * @param skipFailed Whether a listener without a dead-letter topic skips a record after its last retry, instead of
@@ -101,7 +103,8 @@ record VarveProperties(
     record Listener(
             @DefaultValue("true") boolean autoStartup,
             @DefaultValue("earliest") StartFrom startFrom,
-            @DefaultValue("read-uncommitted") Isolation isolation,
+            @DefaultValue("read-committed") Isolation isolation,
+            @DefaultValue("false") boolean skipDeleted,
             @DefaultValue("5") int retries,
             @DefaultValue("500ms") Duration backoff,
             @DefaultValue("false") boolean skipFailed,

@@ -34,6 +34,9 @@ final class Cursor {
     /** The next offset to read; -1 until it is known. */
     long position = -1;
 
+    /** Whether the position is only where the log started a moment ago, so that retention may pass it without a loss for the group. */
+    boolean isProvisional;
+
     /** The leader epoch of the record before the position; 0 if it is not known. */
     int lastReadEpoch;
 
@@ -82,6 +85,7 @@ final class Cursor {
             lastReadEpoch = 0; // What was skipped may have a later epoch.
         }
         position = nextOffset;
+        isProvisional = false;
         pauseMillis = 0;
     }
 

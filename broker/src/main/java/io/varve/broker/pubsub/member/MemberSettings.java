@@ -16,6 +16,7 @@ public record MemberSettings(
         String group,
         List<String> topics,
         boolean fromEnd,
+        boolean skipsDeleted,
         Isolation isolation,
         int unackedMax,
         boolean isWindowFixed,
@@ -36,11 +37,15 @@ public record MemberSettings(
         if (first.getAckTimeoutMs() < 0) {
             throw invalid("ack_timeout_ms must be 0 or more, but is " + first.getAckTimeoutMs());
         }
+        if (first.getReadCommitted() && first.getReadUncommitted()) {
+            throw invalid("read_committed cannot be combined with read_uncommitted");
+        }
         return new MemberSettings(
                 first.getGroup(),
                 first.getTopicsList().stream().distinct().toList(),
                 first.getFromEnd(),
-                first.getReadCommitted() ? Isolation.ISOLATION_READ_COMMITTED : Isolation.ISOLATION_READ_UNCOMMITTED,
+                first.getSkipDeleted(),
+                first.getReadUncommitted() ? Isolation.ISOLATION_READ_UNCOMMITTED : Isolation.ISOLATION_READ_COMMITTED,
                 unacked == 0 ? UNACKED_DEFAULT : unacked,
                 unacked != 0,
                 first.getAckTimeoutMs() == 0 ? ACK_TIMEOUT_DEFAULT_MILLIS : first.getAckTimeoutMs());

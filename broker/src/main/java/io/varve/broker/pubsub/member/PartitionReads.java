@@ -3,7 +3,9 @@ package io.varve.broker.pubsub.member;
 
 import com.google.protobuf.ByteString;
 import io.varve.broker.data.ReadHandle;
+import io.varve.broker.error.Refusals;
 import io.varve.broker.pubsub.member.Cursor.Step;
+import io.varve.proto.DeletedRecords;
 import io.varve.proto.internal.v1.ForwardConsumeRequest;
 import io.varve.proto.v1.CommittedOffset;
 import io.varve.proto.v1.ConsumeAck;
@@ -304,14 +306,32 @@ final class PartitionReads {
                 error -> unlocated.forEach(cursor -> failed(cursor, error)));
     }
 
-    /** A position that retention has passed continues at the beginning, which skips the least. One beyond the end is treated like a missing offset. */
+    /** A position that retention has passed ends the stream, unless the caller skips. One beyond the end is treated like a missing offset. */
     private void located(Cursor cursor, OffsetResult found) {
         cursor.hasCallInFlight = false;
         if (found.hasError()) {
             failed(cursor, found.getError());
         } else if (cursor.step == Step.FIND_BEGINNING && settings.fromEnd() && cursor.position > found.getOffset()) {
             cursor.step = Step.FIND_END;
+        } else if (cursor.position >= 0
+                && cursor.position < found.getOffset()
+                && cursor.step == Step.FIND_BEGINNING
+                && !cursor.isProvisional
+                && !settings.skipsDeleted()) {
+            Cursor.Key key = cursor.key;
+            failed(
+                    cursor,
+                    Refusals.of(
+                            ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE,
+                            DeletedRecords.message(
+                                    "group " + settings.group(),
+                                    key.topic(),
+                                    key.partition(),
+                                    cursor.position,
+                                    found.getOffset()),
+                            DeletedRecords.remedy(settings.group(), key.topic()) + ", or set skip_deleted"));
         } else {
+            cursor.isProvisional = cursor.step == Step.FIND_BEGINNING;
             cursor.seek(found.getOffset());
         }
     }

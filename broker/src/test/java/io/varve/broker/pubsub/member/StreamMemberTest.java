@@ -150,8 +150,8 @@ class StreamMemberTest {
     }
 
     @Test
-    void shouldContinueAtTheBeginningAfterRetentionAndAtTheEndAfterAnOffsetBeyondIt() {
-        MemberWorld world = world(ConsumeRequest.newBuilder().setFromEnd(true));
+    void shouldSkipDeletedRecordsOnRequestAndContinueAtTheEndAfterAnOffsetBeyondIt() {
+        MemberWorld world = world(ConsumeRequest.newBuilder().setFromEnd(true).setSkipDeleted(true));
         world.checksOffsets = false;
         world.append(0, 5, 0);
         world.append(1, 5, 0);

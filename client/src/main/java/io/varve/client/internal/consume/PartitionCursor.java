@@ -26,6 +26,9 @@ final class PartitionCursor {
     /** Whether to look up the group's committed offset, which takes precedence over {@link #unresolved}. */
     boolean needsCommittedOffset;
 
+    /** Whether the position is only where the log started a moment ago, so that retention may pass it without a loss. */
+    boolean isProvisional;
+
     /** Increases with every seek, so that the responses to earlier lookups are ignored. */
     int generation;
 
@@ -113,6 +116,7 @@ final class PartitionCursor {
 
     /** @param leaderEpoch of the record before the offset; 0 for none */
     void resolved(long offset, int leaderEpoch) {
+        isProvisional = false;
         unresolved = null;
         position = offset;
         fetchOffset = offset;

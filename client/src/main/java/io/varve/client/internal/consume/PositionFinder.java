@@ -16,6 +16,7 @@ import io.varve.client.internal.Errors;
 import io.varve.client.internal.MembershipSettings;
 import io.varve.client.internal.OffsetLookup;
 import io.varve.client.internal.TopicViews;
+import io.varve.proto.DeletedRecords;
 import io.varve.proto.v1.PartitionMetadata;
 import io.varve.proto.v1.TopicMetadata;
 import java.util.ArrayList;
@@ -93,7 +94,11 @@ final class PositionFinder {
         var lookups = metadata.thenApply(found -> findByLeader(found, positions));
         for (PartitionCursor cursor : cursors) {
             var own = lookups.thenCompose(all -> Objects.requireNonNull(all.get(cursor.partition)));
-            ask(List.of(cursor), own, (same, found) -> same.resolved(offset(found, same.partition)));
+            ask(List.of(cursor), own, (same, found) -> {
+                boolean isEarliest = same.unresolved instanceof Start.Earliest;
+                same.resolved(offset(found, same.partition));
+                same.isProvisional = isEarliest;
+            });
         }
     }
 
@@ -124,10 +129,6 @@ final class PositionFinder {
 
     /** Handles an out-of-range position by failing or by moving to the nearest valid offset, as configured. */
     void findNearest(PartitionCursor cursor, ErrorDetails error) {
-        if (settings.outOfRange() == OutOfRange.FAIL) {
-            cursor.fail(error, true);
-            return;
-        }
         TopicPartition p = cursor.partition;
         CompletableFuture<Long> nearest = lookup.find(Map.of(p, Start.EARLIEST))
                 .thenCombine(lookup.find(Map.of(p, Start.LATEST)), (start, end) -> {
@@ -135,14 +136,41 @@ final class PositionFinder {
                     return Math.max(first, Math.min(offset(end, p), cursor.position));
                 });
         ask(List.of(cursor), nearest, (c, offset) -> {
-            log.warn(
-                    "partition {}: offset {} is out of range, resetting the position to {}: {}",
-                    p,
-                    c.position,
-                    offset,
-                    error.message());
-            c.resolved(offset);
+            boolean isBehind = offset > c.position;
+            if (isBehind && c.isProvisional) {
+                c.resolved(offset);
+                c.isProvisional = true;
+            } else if (isBehind && settings.outOfRange() != OutOfRange.NEAREST_AND_REPORT) {
+                c.fail(deleted(c, offset), true);
+            } else if (settings.outOfRange() == OutOfRange.FAIL) {
+                c.fail(error, true);
+            } else {
+                log.warn(
+                        "partition {}: offset {} is out of range, resetting the position to {}: {}",
+                        p,
+                        c.position,
+                        offset,
+                        error.message());
+                c.resolved(offset);
+            }
         });
+    }
+
+    private ErrorDetails deleted(PartitionCursor cursor, long logStartOffset) {
+        MembershipSettings group = settings.group();
+        TopicPartition p = cursor.partition;
+        return Errors.local(
+                ErrorCode.OUT_OF_RANGE,
+                "OFFSET_OUT_OF_RANGE",
+                DeletedRecords.message(
+                        group == null ? "the consumer" : "group " + group.id(),
+                        p.topic(),
+                        p.partition(),
+                        cursor.position,
+                        logStartOffset),
+                group == null
+                        ? "seek to the beginning, or skip deleted records with onOutOfRange(NEAREST_AND_REPORT)"
+                        : DeletedRecords.remedy(group.id(), p.topic()));
     }
 
     /** Passes a lookup's result to each cursor, unless a seek has made it obsolete. */

@@ -239,6 +239,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
         }
         if (message.error() == null) {
             cursor.knownEpoch.accepted();
+            cursor.isProvisional = false;
             cursor.skipTo(message.nextOffset());
         }
     }

@@ -165,6 +165,11 @@ public final class ListeningSubscription extends PollingSubscription implements 
                 inFlight.incrementAndGet();
                 lanes.add(lane(record), handler.work(record, of, deadLetters, this));
             }
+            // A group that stayed before markers or aborted records would seem to have lost records when retention
+            // deletes them.
+            consumer.positions()
+                    .forEach((partition, position) -> progress.computeIfAbsent(partition, p -> new OffsetTracker())
+                            .passed(position.offset()));
         } catch (WakeupException e) {
             log.trace("the poll was woken up", e);
         } catch (VarveException e) {

@@ -16,7 +16,7 @@ final class OffsetTracker {
     private int running;
     private volatile boolean abandoned; // volatile: read without the lock after each call
 
-    /** Returns the offsets to commit, as a new map. Each tracker must have had a record. */
+    /** Returns the offsets to commit, as a new map. Each tracker must have a position. */
     static Map<TopicPartition, OffsetAndMetadata> positions(Map<TopicPartition, OffsetTracker> trackers) {
         Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>();
         trackers.forEach((partition, tracker) -> positions.put(partition, OffsetAndMetadata.of(tracker.position())));
@@ -26,6 +26,11 @@ final class OffsetTracker {
     synchronized void handedOut(long offset) {
         open.add(offset);
         next = offset + 1;
+    }
+
+    /** Notes that the partition has no further record before this offset. */
+    synchronized void passed(long offset) {
+        next = offset;
     }
 
     /** Registers a listener call, or returns false if the partition has been abandoned. */

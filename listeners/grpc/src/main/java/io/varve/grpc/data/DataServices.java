@@ -17,6 +17,7 @@ import io.varve.grpc.call.CallContext;
 import io.varve.grpc.call.Replies;
 import io.varve.proto.v1.ConsumeServiceGrpc;
 import io.varve.proto.v1.InitProducerResponse;
+import io.varve.proto.v1.Isolation;
 import io.varve.proto.v1.ProduceServiceGrpc;
 import io.varve.proto.v1.ReadRequest;
 import io.varve.proto.v1.ReadResponse;
@@ -108,9 +109,20 @@ public final class DataServices implements AutoCloseable {
                         }
                     });
                     ((ServerCallStreamObserver<ReadResponse>) observer).setOnCloseHandler(reads::close);
-                    Replies.send(reads.read(request), observer, calls, reads::close);
+                    // A forwarded read names its level, because a leader of 0.6.0 has another default.
+                    ReadRequest explicit = request.toBuilder()
+                            .setIsolationValue(isolation(request.getIsolationValue()))
+                            .build();
+                    Replies.send(reads.read(explicit), observer, calls, reads::close);
                 })
                 .startCall(call, headers);
+    }
+
+    /** Returns the isolation level of a client's read, which is committed unless the client has chosen one. */
+    static int isolation(int requested) {
+        return requested == Isolation.ISOLATION_UNSPECIFIED_VALUE
+                ? Isolation.ISOLATION_READ_COMMITTED_VALUE
+                : requested;
     }
 
     /** The number of produce and subscribe streams. */

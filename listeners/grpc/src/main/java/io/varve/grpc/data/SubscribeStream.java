@@ -309,7 +309,8 @@ final class SubscribeStream extends DataStream<SubscribeRequest, SubscribeBatche
                     wanted.getCurrentLeaderEpoch(),
                     wanted.getCreditBytes(),
                     window,
-                    PartitionQueries.isolation(wanted.getIsolation()));
+                    PartitionQueries.isolation(
+                            Isolation.forNumber(DataServices.isolation(wanted.getIsolationValue()))));
             ConsumerRack rack = new ConsumerRack(wanted.getRack(), wanted.getFollowsRedirects());
             this.handle = reads.open(reads.topic("", topicId), wanted.getPartition(), request, rack, this);
         }

@@ -19,14 +19,20 @@ import io.varve.group.GroupSettings;
 import io.varve.proto.v1.CommittedOffset;
 import io.varve.proto.v1.ConsumeRequest;
 import io.varve.proto.v1.ConsumeResponse;
+import io.varve.proto.v1.ConsumeServiceGrpc;
 import io.varve.proto.v1.DescribeGroupsRequest;
 import io.varve.proto.v1.FetchOffsetsRequest;
+import io.varve.proto.v1.Isolation;
+import io.varve.proto.v1.ListOffsetsRequest;
+import io.varve.proto.v1.OffsetQuery;
 import io.varve.proto.v1.OpenPublisherRequest;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.PubSubServiceGrpc;
 import io.varve.proto.v1.PublishRequest;
+import io.varve.proto.v1.ReadRequest;
 import io.varve.proto.v1.Record;
 import io.varve.proto.v1.RecordHeader;
+import io.varve.proto.v1.RecordServiceGrpc;
 import io.varve.proto.v1.Resource;
 import io.varve.proto.v1.StoredRecord;
 import java.nio.file.Path;
@@ -178,14 +184,63 @@ class PubSubServicesTest {
     }
 
     @Test
-    void shouldWithholdAbortedRecordsFromACommittedReader() {
+    void shouldWithholdAbortedRecordsUnlessTheCallerAsksForThem() {
         TestProducer producer = new TestProducer(node, "teller");
         producer.send(0, 10);
         producer.end(false);
         long kept = producer.send(0, 10);
         producer.end(true);
 
-        assertThat(new Member(first().setReadCommitted(true)).take(1)).containsExactly(kept);
+        assertThat(new Member(first()).take(1)).containsExactly(kept);
+        assertThat(new Member(first().setGroup("audit").setReadUncommitted(true)).take(2))
+                .containsExactly(0L, kept);
+        assertThat(new Member(first().setReadCommitted(true).setReadUncommitted(true))
+                        .end()
+                        .getDescription())
+                .contains("cannot be combined");
+    }
+
+    @Test
+    void shouldReadCommittedRecordsButListTheHighWatermarkByDefault() {
+        TestProducer producer = new TestProducer(node, "teller");
+        producer.send(0, 10);
+        producer.end(false);
+        long open = producer.send(0, 10);
+        var records = RecordServiceGrpc.newBlockingStub(server.channel);
+        var read = ReadRequest.newBuilder().setTopic(NAME);
+        var end = ListOffsetsRequest.newBuilder()
+                .addQueries(OffsetQuery.newBuilder().setTopic(NAME).setEnd(true));
+
+        assertThat(records.read(read.build()).getRecordsList()).isEmpty();
+        assertThat(records.read(read.setIsolation(Isolation.ISOLATION_READ_UNCOMMITTED)
+                                .build())
+                        .getRecordsList())
+                .hasSize(2);
+        assertThat(ConsumeServiceGrpc.newBlockingStub(server.channel)
+                        .listOffsets(end.build())
+                        .getResults(0)
+                        .getOffset())
+                .isEqualTo(open + 1);
+    }
+
+    @Test
+    void shouldEndWithTheCountAndTheResetCommandBehindTheLogStart() {
+        node.fill(0, 3, 10);
+        Member member = new Member(first());
+        member.take(3);
+        member.call.halfClose();
+        member.end();
+        node.fill(0, 5, 10);
+        node.partition(0).trim(7).join();
+
+        Status end = new Member(first()).end();
+
+        assertThat(end.getCode()).isEqualTo(Status.Code.OUT_OF_RANGE);
+        assertThat(end.getDescription())
+                .contains(
+                        "4 records of " + NAME + ":0 were deleted before group billing",
+                        "reset-offsets billing -t " + NAME + " --to +0 --execute");
+        assertThat(new Member(first().setSkipDeleted(true)).take(1)).containsExactly(7L);
     }
 
     @Test

@@ -11,7 +11,6 @@ import io.varve.proto.Uuids;
 import io.varve.proto.v1.Acks;
 import io.varve.proto.v1.AddCredit;
 import io.varve.proto.v1.AddPartition;
-import io.varve.proto.v1.Isolation;
 import io.varve.proto.v1.ProduceResponse;
 import io.varve.proto.v1.SubscribeRequest;
 import io.varve.record.BatchHeader;
@@ -64,7 +63,6 @@ class TransactionStreamsTest extends DataServerFixture {
         call.sendMessage(SubscribeRequest.newBuilder()
                 .setAdd(AddPartition.newBuilder()
                         .setTopicId(Uuids.toBytes(TestDataPlane.TOPIC))
-                        .setIsolation(Isolation.ISOLATION_READ_COMMITTED)
                         .setCreditBytes(credit))
                 .build());
         List<Long> received = new ArrayList<>();
