@@ -39,10 +39,10 @@ export class Reader {
 
   /** Takes the query of the records page. */
   constructor({ topic, partition = "", key, keyContains, valueContains, headerContains, ...options }) {
-    const { matchCase, committed, stored } = options;
+    const { matchCase, uncommitted, stored } = options;
     this.topic = topic;
     this.partition = /^\s*(all)?\s*$/i.test(partition) ? null : parseWhole("partition", partition);
-    this.isolation = committed ? COMMITTED : "ISOLATION_READ_UNCOMMITTED";
+    this.isolation = uncommitted ? "ISOLATION_READ_UNCOMMITTED" : COMMITTED;
     this.key = key ? toBase64(key) : undefined;
     this.filter = { keyContains, valueContains, headerContains, matchCase: Boolean(matchCase), matchDecoded: !stored };
     this.isFiltered = Boolean(key || keyContains || valueContains || headerContains);
