@@ -7,6 +7,7 @@ import io.varve.record.BatchHeader;
 import io.varve.replication.producer.AbortedRanges;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.replication.protocol.PartitionState;
+import io.varve.storage.Arrivals;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.LogException;
 import io.varve.storage.LogId;
@@ -207,6 +208,11 @@ final class LeaderTier implements LocalLog {
     @Override
     public List<EpochEntry> epochs() {
         return log.epochChain();
+    }
+
+    @Override
+    public Arrivals arrivals() {
+        return log.arrivals().known().arrivals();
     }
 
     @Override

@@ -2,6 +2,7 @@
 package io.varve.replication;
 
 import io.varve.record.BatchHeader;
+import io.varve.storage.Arrivals;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.LogId;
 import io.varve.storage.LogSettings;
@@ -53,6 +54,11 @@ public interface LocalLog {
 
     /** Returns the leader epochs, oldest first. The first may begin below the local start, and the last may have no records. */
     List<EpochEntry> epochs();
+
+    /** Returns when the batches arrived (K11). */
+    default Arrivals arrivals() {
+        return Arrivals.BY_TIMESTAMPS;
+    }
 
     long sizeBytes();
 

@@ -33,6 +33,7 @@ final class LogUpkeep {
 
     /** Expires idle producers and takes a producer snapshot, which shortens the next replay. Then it tidies the log and applies retention. */
     void maintain(Ages ages, long idleMillis, CompletableFuture<Long> start) {
+        log.arrivals().note(ages, loop.nowMillis());
         replica.expireProducers(ages, idleMillis);
         touch.run(); // This lets a follower retry what its disk has refused.
         CompletableFuture<Void> kept = new CompletableFuture<>();

@@ -3,6 +3,7 @@ package io.varve.replication;
 
 import io.varve.loop.Ages;
 import io.varve.replication.port.ReplicaLog;
+import io.varve.storage.Arrivals;
 import io.varve.storage.Chunk;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.Hole;
@@ -54,6 +55,23 @@ final class LoopLog implements ReplicaLog {
         this.runtime = runtime;
         this.snapshots = snapshots;
         this.afterCompletion = afterCompletion;
+        log.arrivals().measure(); // K11
+    }
+
+    @Override
+    public Arrivals arrivals() {
+        log.arrivals().note(loop.clock().ages(), loop.nowMillis());
+        return log.arrivals().known().arrivals();
+    }
+
+    @Override
+    public int adoptions() {
+        return log.arrivals().adoptions();
+    }
+
+    @Override
+    public void adopt(int leaderEpoch, Arrivals arrivals) {
+        log.arrivals().adopt(leaderEpoch, arrivals);
     }
 
     @Override

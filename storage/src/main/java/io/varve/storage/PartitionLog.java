@@ -265,6 +265,9 @@ public interface PartitionLog {
     /** As {@link #retentionStart(Ages, long)}, for other limits than those of the settings. It retains the records from {@code endOffset} on. */
     long retentionStart(Ages ages, long endOffset, long limitBytes, long limitMillis) throws LogException;
 
+    /** Returns when the batches arrived. Once that is {@linkplain LogArrivals#measure measured}, no batch is older than its arrival. */
+    LogArrivals arrivals();
+
     /** Returns whether a pass is due for the segments below {@code stableOffset}. This method may block on file I/O. */
     boolean isCompactionDue(Ages ages, long stableOffset);
 

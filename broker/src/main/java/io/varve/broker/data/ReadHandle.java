@@ -8,6 +8,7 @@ import io.varve.replication.PartitionReader;
 import io.varve.replication.ReadRequest;
 import io.varve.replication.RejectReason;
 import io.varve.replication.Role;
+import io.varve.storage.Arrivals;
 import java.util.Objects;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
@@ -99,6 +100,10 @@ public final class ReadHandle implements AutoCloseable {
 
     public long lastStableOffset() {
         return partition.lastStableOffset();
+    }
+
+    public Arrivals arrivals() {
+        return partition.arrivals().known();
     }
 
     public long logStartOffset() {

@@ -23,7 +23,6 @@ public final class TopicAccess {
     private final @Nullable SchemaIdCheck schemaIdCheck;
     private final RecordValidation validation;
     private final boolean isOwnedByRegistry;
-    private final long ageMaxMillis;
 
     /** Exactly one of {@code image} and {@code error} is null. */
     TopicAccess(String name, @Nullable TopicImage image, @Nullable Error error) {
@@ -34,7 +33,6 @@ public final class TopicAccess {
         this.schemaIdCheck = image == null ? null : SchemaIdCheck.of(image);
         this.validation = image == null ? RecordValidation.NONE : RecordValidation.of(image);
         this.isOwnedByRegistry = image != null && SchemaTopic.isOwned(image);
-        this.ageMaxMillis = image == null ? Long.MAX_VALUE : ExpiredArrivals.ageMaxMillis(image);
     }
 
     /** Empty for an unknown id. */
@@ -78,10 +76,6 @@ public final class TopicAccess {
 
     RecordValidation validation() {
         return validation;
-    }
-
-    long ageMaxMillis() {
-        return ageMaxMillis;
     }
 
     boolean isOwnedByRegistry() {

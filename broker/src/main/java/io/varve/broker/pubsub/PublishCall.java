@@ -11,7 +11,6 @@ import io.varve.broker.peer.LeaderRouter.Effect;
 import io.varve.broker.peer.LeaderRouter.Route;
 import io.varve.broker.quota.QuotaType;
 import io.varve.broker.security.Caller;
-import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.ForwardPublishRequest;
@@ -23,7 +22,6 @@ import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.PublishRequest;
 import io.varve.proto.v1.PublishResponse;
 import io.varve.proto.v1.PublishResult;
-import io.varve.record.BatchHeader;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashSet;
@@ -117,7 +115,6 @@ final class PublishCall {
                                 .build())
                 .thenCompose(answers -> {
                     answers.forEach(this::remember);
-                    plane.router().image().topic(token.topicId()).ifPresent(image -> checkAges(image, batches));
                     List<PublishedBatch> open = batches.stream()
                             .filter(batch -> isWorthWaitingFor(results.get(batch.getPartition())))
                             .toList();
@@ -149,16 +146,6 @@ final class PublishCall {
                     diskThrottleMillis.accumulateAndGet(answer.getThrottleMs(), Math::max);
                     return answer.getResultsList();
                 });
-    }
-
-    private void checkAges(TopicImage image, List<PublishedBatch> batches) {
-        for (PublishedBatch batch : batches) {
-            PublishResult result = results.get(batch.getPartition());
-            if (result != null && !result.hasError()) {
-                long timestamp = BatchHeader.maxTimestamp(batch.getBatch().asReadOnlyByteBuffer(), 0);
-                plane.expiredArrivals().stored(image, caller, timestamp);
-            }
-        }
     }
 
     /** Batches that wait for one unavailable partition must not keep the node from serving the others, so their callers hold them instead. */

@@ -57,7 +57,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(60)
 @SuppressWarnings("NullAway.Init") // start() sets the fields
 class TieredPartitionTest {
-    private static final long LATER = 1_000_000_000_000L;
+    private static final long LATER = 10_000_000_000_000L; // long after the arrival
     private static final int BATCH = TestBatch.of(1, 100).length;
 
     @TempDir

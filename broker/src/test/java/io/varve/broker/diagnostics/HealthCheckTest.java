@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.varve.broker.admin.ClusterSnapshot;
 import io.varve.broker.admin.NodeListings;
-import io.varve.broker.data.ExpiredArrivals;
 import io.varve.broker.fixture.TestImage;
 import io.varve.broker.inspection.NodeSurvey;
 import io.varve.broker.inspection.QuorumDescriptions;
@@ -71,30 +70,6 @@ class HealthCheckTest {
         assertThat(answer.getNoticesList())
                 .extracting(ClusterProblem::getReason, ClusterProblem::getSubject, ClusterProblem::getMessage)
                 .containsExactly(tuple(reason, "broker=2", "node 2: something needs attention"));
-    }
-
-    @Test
-    void shouldNameATopicWithExpiredRecordsOnlyToCallersWhoSeeIt() { // D3
-        become(whole());
-        var arrival = new ExpiredArrivals.Arrival("orders", "alice", 1_767_268_800L, 1_765_501_531_200L, 0);
-        disks.put(
-                2,
-                InspectDiskResponse.newBuilder()
-                        .addAllRefusals(ExpiryNotices.ofNode(2, List.of(arrival)))
-                        .build());
-        var cluster = new ClusterSnapshot(
-                image,
-                Set.copyOf(ALL),
-                QuorumDescriptions.describe(GOOD, image),
-                new NodeSurvey(1, disks, Map.of()),
-                true,
-                0);
-
-        assertThat(describe(GOOD).getNoticesList()).isEmpty();
-        assertThat(ExpiryNotices.of(cluster, "other"::equals)).isEmpty();
-        assertThat(ExpiryNotices.of(cluster, "orders"::equals))
-                .extracting(ClusterProblem::getReason, ClusterProblem::getSubject)
-                .containsExactly(tuple("EXPIRED_ON_ARRIVAL", "topic=orders"));
     }
 
     @Test

@@ -125,19 +125,6 @@ class PublishTest {
     }
 
     @Test
-    void shouldNameThePublisherOfRecordsThatHaveExpiredOnArrival() { // D3
-        node.leader(2);
-        PublishRequest.Builder request = keyed(open(NAME), "v");
-        request.getRecordsBuilderList().forEach(record -> record.setTimestampMs(1_767_268_800L));
-
-        publish(request);
-
-        assertThat(node.plane.expiredArrivals().recent(node.image.get()))
-                .singleElement()
-                .satisfies(arrival -> assertThat(arrival.sentence()).contains("alice", "looks like seconds"));
-    }
-
-    @Test
     void shouldRouteEachRecordByItsKeyAndReturnItsOffset() {
         node.leader(1, 2);
         RecordHeader header = RecordHeader.newBuilder().setKey("trace").build();

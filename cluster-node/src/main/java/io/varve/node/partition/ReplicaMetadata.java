@@ -67,6 +67,11 @@ public final class ReplicaMetadata {
         }
 
         @Override
+        public boolean allowsArrivals() {
+            return featureLevel >= FeatureRange.SAFE_DEFAULTS;
+        }
+
+        @Override
         public boolean allowsRepair() {
             return featureLevel >= FeatureRange.REPAIR;
         }

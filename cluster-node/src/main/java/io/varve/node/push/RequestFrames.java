@@ -14,11 +14,13 @@ import io.varve.replication.protocol.LeaderPosition;
 import io.varve.replication.protocol.PeerStream;
 import io.varve.replication.protocol.ReplicaMessage;
 import io.varve.replication.protocol.ReplicaMessage.Append;
+import io.varve.replication.protocol.ReplicaMessage.ArrivalTimes;
 import io.varve.replication.protocol.ReplicaMessage.Commit;
 import io.varve.replication.protocol.ReplicaMessage.Open;
 import io.varve.replication.protocol.ReplicaMessage.Producers;
 import io.varve.replication.protocol.ReplicaMessage.ToFollower;
 import io.varve.replication.protocol.ReplicaMessage.Truncate;
+import io.varve.storage.Arrivals;
 import io.varve.storage.Chunk;
 import io.varve.storage.LogId;
 import io.varve.transport.ExchangeFrame;
@@ -94,6 +96,8 @@ final class RequestFrames {
                     .setToOffset(truncate.toOffset())
                     .setReset(truncate.reset())
                     .setProducerParts(truncate.producerParts()));
+        } else if (message instanceof ArrivalTimes times) {
+            to.setArrivals(ByteString.copyFrom(times.arrivals().encode()));
         } else if (message instanceof Producers producers) {
             to.setProducerStates(io.varve.proto.internal.v1.ProducerStates.newBuilder()
                     .setPart(producers.part())
@@ -224,6 +228,12 @@ final class RequestFrames {
                         session,
                         from.getProducerStates().getPart(),
                         from.getProducerStates().getContent().asReadOnlyByteBuffer());
+            case ARRIVALS ->
+                new ArrivalTimes(
+                        partition,
+                        epoch,
+                        session,
+                        Arrivals.decode(from.getArrivals().toByteArray()));
             case BODY_NOT_SET -> throw new FrameDamage("a message has no body");
         };
     }

@@ -186,7 +186,7 @@ class MirroredReplicasTest {
         assertThat(offsets(away)).containsExactly(FAR + 10);
         assertThat(state().lastStableOffset()).isEqualTo(FAR + 11);
         replicas.elect(away, WriteMode.WRITABLE);
-        assertThat(get(leader().maintain(Ages.at(1_000_000))))
+        assertThat(get(leader().maintain(Ages.at(2 * System.currentTimeMillis()))))
                 .as("retention after promotion")
                 .isEqualTo(FAR + 11);
     }

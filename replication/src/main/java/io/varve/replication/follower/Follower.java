@@ -115,6 +115,11 @@ public final class Follower {
             onTruncate(truncate, replies);
         } else if (message instanceof ReplicaMessage.Commit commit) {
             onCommit(commit, replies);
+        } else if (message instanceof ReplicaMessage.ArrivalTimes times
+                && session != null
+                && session.phase == Session.Phase.OPEN
+                && session.matches(times)) {
+            log.adopt(times.leaderEpoch(), times.arrivals()); // K13
         }
     }
 

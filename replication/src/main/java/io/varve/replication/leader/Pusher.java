@@ -7,7 +7,9 @@ import io.varve.replication.protocol.CatchUpPace;
 import io.varve.replication.protocol.LeaderPosition;
 import io.varve.replication.protocol.PeerStream;
 import io.varve.replication.protocol.ReplicaMessage.Append;
+import io.varve.replication.protocol.ReplicaMessage.ArrivalTimes;
 import io.varve.replication.protocol.ReplicaMessage.Commit;
+import io.varve.storage.Arrivals;
 import io.varve.storage.Chunk;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,6 +53,7 @@ final class Pusher {
     private long trimOffset; // the log start offset that the follower must store (P45)
     private long sentTrimOffset;
     private long sentTrimNanos;
+    private int sentAdoptions; // -1 until the session has carried the arrival times
     private boolean isCommitDue;
     private long commitDueSinceNanos;
 
@@ -105,6 +108,7 @@ final class Pusher {
         sentHighWatermark = 0;
         sentLogStart = epoch.log.logStartOffset(); // The Open message carried it.
         sentTrimOffset = 0;
+        sentAdoptions = -1;
         isCommitDue = false;
     }
 
@@ -117,6 +121,11 @@ final class Pusher {
     }
 
     void push(long nowNanos) {
+        if (sentAdoptions != epoch.log.adoptions()
+                && follower.isStreaming()
+                && epoch.members().allowsArrivals()) {
+            sendArrivals();
+        }
         while (follower.isStreaming() && hasRoom()) {
             if (!pushNext(nowNanos)) {
                 break;
@@ -128,6 +137,18 @@ final class Pusher {
         }
         if (follower.isStreaming()) {
             sendCommitIfDue(nowNanos);
+        }
+    }
+
+    /** K13: otherwise the records that the follower copies would start their ages again. */
+    private void sendArrivals() {
+        sentAdoptions = epoch.log.adoptions();
+        Arrivals arrivals = epoch.log.arrivals();
+        if (arrivals.endOffset() > 0) {
+            epoch.port.send(
+                    follower.node,
+                    follower.stream(),
+                    new ArrivalTimes(epoch.partition, epoch.leaderEpoch, follower.session(), arrivals));
         }
     }
 

@@ -5,6 +5,7 @@ import io.varve.replication.InvariantException;
 import io.varve.replication.protocol.ReplicaMessage;
 import io.varve.replication.protocol.ReplicaMessage.Append;
 import io.varve.replication.protocol.ReplicaMessage.Producers;
+import io.varve.storage.Arrivals;
 import io.varve.storage.LogId;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -61,6 +62,7 @@ final class LaneQueue {
 
     static long costBytes(ReplicaMessage message) {
         return OVERHEAD_BYTES
+                + (message instanceof ReplicaMessage.ArrivalTimes ? Arrivals.BYTES_MAX : 0)
                 + (message instanceof Producers producers ? producers.bytes().remaining() : payloadBytes(message));
     }
 

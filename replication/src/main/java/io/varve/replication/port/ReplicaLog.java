@@ -3,6 +3,7 @@ package io.varve.replication.port;
 
 import io.varve.loop.Ages;
 import io.varve.replication.producer.ProducerStates;
+import io.varve.storage.Arrivals;
 import io.varve.storage.Chunk;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.Hole;
@@ -61,6 +62,19 @@ public interface ReplicaLog {
     default List<Hole> holes() {
         return List.of();
     }
+
+    /** Returns when the batches arrived, up to the log end offset if the time is known (K13). */
+    default Arrivals arrivals() {
+        return Arrivals.NONE;
+    }
+
+    /** See {@link io.varve.storage.LogArrivals#adoptions}. */
+    default int adoptions() {
+        return 0;
+    }
+
+    /** See {@link io.varve.storage.LogArrivals#adopt}. */
+    default void adopt(int leaderEpoch, Arrivals arrivals) {}
 
     // ---- appends
 

@@ -39,6 +39,11 @@ public interface NodeRegistry {
         return false;
     }
 
+    /** Returns whether the cluster's feature level lets a leader send its arrival times (K13). */
+    default boolean allowsArrivals() {
+        return false;
+    }
+
     /** Returns whether the node is drained, and so is expected to stop soon (P54). */
     default boolean isDrained(int nodeId) {
         return false;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.protocol;
 
+import io.varve.storage.Arrivals;
 import io.varve.storage.Chunk;
 import io.varve.storage.LogId;
 import java.nio.ByteBuffer;
@@ -88,6 +89,9 @@ public sealed interface ReplicaMessage {
      */
     record Producers(LogId partition, int leaderEpoch, long session, int part, ByteBuffer bytes)
             implements ToFollower {}
+
+    /** Tells the follower when the leader's batches arrived (K13). It precedes a session's first append, and is repeated if a link has changed them. */
+    record ArrivalTimes(LogId partition, int leaderEpoch, long session, Arrivals arrivals) implements ToFollower {}
 
     /**
      * Appends batches; an append without batches is a probe. The receiver takes ownership of one reference of each chunk.

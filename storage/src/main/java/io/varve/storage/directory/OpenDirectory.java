@@ -57,6 +57,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     private final boolean flushFailedBefore;
     private final CleanStopMark cleanStop;
     private final TimersFile timers;
+    private final ArrivalsFile arrivals;
     private boolean closedCleanly;
 
     private @Nullable LogException failure; // guarded by this
@@ -75,6 +76,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         flushFailedBefore = flushFailureMark.isSet();
         cleanStop = new CleanStopMark(files, path);
         timers = new TimersFile(files, path);
+        arrivals = new ArrivalsFile(files, path);
         folders = new LogFolders(files, logsDirectory(), settings.clock());
         catalogue = Catalogue.open(files, path.resolve("catalogue"));
         epochs = EpochFile.open(files, path.resolve("epochs"));
@@ -121,6 +123,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         catalogue.compact(folders.reconcile(catalogue), flushFailedBefore);
         Map<LogId, List<EpochEntry>> chains = registry.openAll(found, settings.logDefaults());
         timers.load(registry.logs());
+        arrivals.load(registry.logs());
         epochs.compact(chains, flushFailedBefore);
         checkpoint();
         journal.start(registry.hasDamagedLogs());
@@ -256,6 +259,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     @Override
     public void storeTimers() {
         timers.store(registry.logs());
+        arrivals.store(registry.logs());
     }
 
     @Override

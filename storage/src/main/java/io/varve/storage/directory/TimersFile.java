@@ -31,19 +31,20 @@ import org.slf4j.LoggerFactory;
 final class TimersFile {
     private static final Logger LOG = LoggerFactory.getLogger(TimersFile.class);
     private static final long MAGIC = 0x5652_5654_494d_5231L; // VRVTIMR1
-    private static final int ID_BYTES = 2 * Long.BYTES + Integer.BYTES;
+    static final int ID_BYTES = 2 * Long.BYTES + Integer.BYTES;
     private static final int SCRUB_BYTES = ID_BYTES + 2 * Long.BYTES;
     private static final int LOG_BYTES = ID_BYTES + 3 * Long.BYTES;
 
     private final FileStore files;
     private final Path path;
+    private final ReplacedFile file;
     private volatile ScrubPosition scrub = ScrubPosition.NONE; // volatile: set by the scrubber
-    private ByteBuffer stored = encode(ScrubPosition.NONE, Map.of()); // guarded by this
-    private boolean isFailing; // guarded by this
 
     TimersFile(FileStore files, Path directory) {
         this.files = files;
         path = directory.resolve("timers");
+        file = new ReplacedFile(files, path, MAGIC);
+        file.found(encode(ScrubPosition.NONE, Map.of()));
     }
 
     ScrubPosition scrub() {
@@ -64,7 +65,7 @@ final class TimersFile {
     }
 
     private void decode(ByteBuffer in, Map<LogId, SegmentedLog> logs) { // holds this
-        stored = in.duplicate();
+        file.found(in);
         long sinceMillis = in.getLong();
         UUID topicId = new UUID(in.getLong(), in.getLong());
         int partition = in.getInt();
@@ -83,20 +84,7 @@ final class TimersFile {
         Map<LogId, LogTimers> running = new TreeMap<>();
         logs.forEach((id, log) -> running.put(id, log.timers()));
         running.values().removeIf(LogTimers.NONE::equals);
-        ByteBuffer content = encode(scrub, running);
-        if (content.equals(stored)) {
-            return;
-        }
-        try {
-            SmallFile.replaceOrDiscard(files, path, MAGIC, content);
-            stored = content;
-            isFailing = false;
-        } catch (IOException e) {
-            if (!isFailing) {
-                LOG.warn("could not write {}, and will retry: {}", path, e.toString());
-            }
-            isFailing = true;
-        }
+        file.store(encode(scrub, running));
     }
 
     private static ByteBuffer encode(ScrubPosition scrub, Map<LogId, LogTimers> logs) {
@@ -116,7 +104,7 @@ final class TimersFile {
         return out.flip();
     }
 
-    private static ByteBuffer putId(ByteBuffer out, LogId id) {
+    static ByteBuffer putId(ByteBuffer out, LogId id) {
         return out.putLong(id.topicId().getMostSignificantBits())
                 .putLong(id.topicId().getLeastSignificantBits())
                 .putInt(id.partition());

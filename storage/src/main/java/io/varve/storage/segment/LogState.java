@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.segment;
 
+import io.varve.storage.Arrivals;
 import io.varve.storage.Damage;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.LogId;
@@ -13,6 +14,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The state that a log's loop side, I/O task and readers share. Any thread may read it; each part documents which thread may change it. */
@@ -27,6 +29,9 @@ final class LogState {
 
     /** Has an offset checked for damage. It is set once, before the log is used. */
     LongConsumer suspect = offset -> {};
+
+    /** It is set once, before the log is used. */
+    Supplier<Arrivals> arrivals = () -> Arrivals.NONE;
 
     /** The progress of compaction. */
     final CompactionFile compaction;
@@ -89,6 +94,13 @@ final class LogState {
         } catch (IOException e) {
             TolerantFile.requireFaultOfFile(e);
             return false;
+        }
+    }
+
+    void discardDeferred() {
+        Segment last = segments.last();
+        if (last != null) {
+            last.deferred().discard();
         }
     }
 

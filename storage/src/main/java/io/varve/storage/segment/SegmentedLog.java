@@ -15,6 +15,7 @@ import io.varve.storage.Durability;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.Hole;
 import io.varve.storage.IoPool.Step;
+import io.varve.storage.LogArrivals;
 import io.varve.storage.LogException;
 import io.varve.storage.LogId;
 import io.varve.storage.LogListener;
@@ -41,6 +42,7 @@ public final class SegmentedLog implements PartitionLog {
     private final ProducerSnapshots producers;
     private final LogChanges changes;
     private final Retention retention;
+    private final LogArrivals arrivals = new LogArrivals(this);
     private long activeWindow = ActiveLogs.NEVER; // confined to the partition loop
 
     private SegmentedLog(LogState state) {
@@ -51,6 +53,7 @@ public final class SegmentedLog implements PartitionLog {
         changes = new LogChanges(state, writer, reads, producers);
         retention = new Retention(state, writer, reads);
         state.suspect = reads.verifier()::suspect;
+        state.arrivals = arrivals::effective;
     }
 
     /**
@@ -121,6 +124,7 @@ public final class SegmentedLog implements PartitionLog {
                     "log " + state.id + ": " + chunk + " was staged, but the log ends at " + expected);
         }
         chunk.makeReadOnly();
+        arrivals.staged(chunk);
         if (chunk.leaderEpoch() != state.chain().lastEpoch()) {
             assignEpoch(chunk.leaderEpoch(), expected);
         }
@@ -305,7 +309,12 @@ public final class SegmentedLog implements PartitionLog {
 
     @Override
     public long retentionStart(Ages ages, long endOffset, long limitBytes, long limitMillis) throws LogException {
-        return retention.start(ages, endOffset, limitBytes, limitMillis);
+        return arrivals.retentionStart(retention::start, ages, endOffset, limitBytes, limitMillis);
+    }
+
+    @Override
+    public LogArrivals arrivals() {
+        return arrivals;
     }
 
     @Override
@@ -476,21 +485,14 @@ public final class SegmentedLog implements PartitionLog {
         state.health.close();
         writer.work().refuse();
         writer.releaseGroup();
-        discardDeferred();
-    }
-
-    private void discardDeferred() {
-        Segment last = state.segments().last();
-        if (last != null) {
-            last.deferred().discard();
-        }
+        state.discardDeferred();
     }
 
     private void closeFiles() throws IOException {
         producers.withLock(state.health::close); // No snapshot is written from here on.
         writer.work().refuse();
         writer.closeActive();
-        discardDeferred();
+        state.discardDeferred();
         for (Segment segment : state.segments().all()) {
             segment.retire();
         }

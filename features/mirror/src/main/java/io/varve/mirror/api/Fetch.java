@@ -11,8 +11,20 @@ import java.util.List;
  * @param maxBytes of records in the response. The source lowers it to what the node's pool can hold.
  * @param maxWaitMillis how long the broker waits if it has no records
  * @param readCommitted whether the records end at the last stable offset, and the response lists the aborted transactions
+ * @param wantsArrivals whether a Varve source should say when its batches arrived (X29)
  */
 public record Fetch(
-        int broker, int lane, List<Position> positions, int maxBytes, int maxWaitMillis, boolean readCommitted) {
+        int broker,
+        int lane,
+        List<Position> positions,
+        int maxBytes,
+        int maxWaitMillis,
+        boolean readCommitted,
+        boolean wantsArrivals) {
+    public Fetch(
+            int broker, int lane, List<Position> positions, int maxBytes, int maxWaitMillis, boolean readCommitted) {
+        this(broker, lane, positions, maxBytes, maxWaitMillis, readCommitted, false);
+    }
+
     public record Position(SourcePartition partition, long offset, int maxBytes) {}
 }

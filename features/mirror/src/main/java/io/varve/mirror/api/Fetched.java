@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mirror.api;
 
+import io.varve.storage.Arrivals;
 import java.nio.ByteBuffer;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The response to a {@link Fetch}.
@@ -17,13 +19,24 @@ public record Fetched(List<Answer<Partition>> partitions, long connection, Runna
      *     off. The caller may change them, and must not use them after the release.
      * @param lastStableOffset and {@code logStartOffset} are -1 if the broker does not know them
      * @param aborted empty unless the fetch was {@code readCommitted}
+     * @param arrivals null unless the fetch wanted them, and the source keeps them
      */
     public record Partition(
             long highWatermark,
             long lastStableOffset,
             long logStartOffset,
             ByteBuffer records,
-            List<Aborted> aborted) {}
+            List<Aborted> aborted,
+            @Nullable Arrivals arrivals) {
+        public Partition(
+                long highWatermark,
+                long lastStableOffset,
+                long logStartOffset,
+                ByteBuffer records,
+                List<Aborted> aborted) {
+            this(highWatermark, lastStableOffset, logStartOffset, records, aborted, null);
+        }
+    }
 
     /** A transaction that overlaps the records and was aborted. */
     public record Aborted(long producerId, long firstOffset) {}

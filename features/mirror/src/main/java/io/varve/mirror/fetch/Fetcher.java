@@ -26,6 +26,7 @@ import io.varve.replication.LeaderState;
 import io.varve.replication.OffsetAnswer;
 import io.varve.replication.Partition;
 import io.varve.replication.RejectReason;
+import io.varve.storage.Arrivals;
 import io.varve.storage.LogId;
 import java.nio.ByteBuffer;
 import java.util.Collection;
@@ -169,6 +170,14 @@ public final class Fetcher implements AutoCloseable {
         @Override
         public boolean hasRoom() {
             return share.hasRoom();
+        }
+
+        @Override
+        public void adopt(LogId log, int leaderEpoch, Arrivals arrivals) {
+            Partition partition = host.replicas().find(log.topicId(), log.partition());
+            if (partition != null) {
+                partition.arrivals().adopt(leaderEpoch, arrivals);
+            }
         }
 
         @Override

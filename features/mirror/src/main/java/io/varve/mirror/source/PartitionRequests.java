@@ -9,6 +9,7 @@ import io.varve.mirror.api.Source.OffsetKind;
 import io.varve.mirror.api.SourceFailure.Reason;
 import io.varve.mirror.api.SourcePartition;
 import io.varve.mirror.source.Request.Api;
+import io.varve.storage.Arrivals;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -33,6 +34,7 @@ import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
+import org.apache.kafka.common.protocol.types.RawTaggedField;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 
@@ -84,6 +86,7 @@ final class PartitionRequests {
         boolean hasIds = true;
         for (Fetch.Position position : positions) {
             overhead += FETCH_BYTES_PER_PARTITION + position.partition().topic().length();
+            overhead += fetch.wantsArrivals() ? Arrivals.BYTES_MAX : 0;
             hasIds &= position.partition().topicId() != null;
         }
         // X25: two responses fit the pool, so that one can arrive while the other is being appended.
@@ -94,6 +97,9 @@ final class PartitionRequests {
                 .setMaxBytes(maxBytes)
                 .setIsolationLevel(isolation(fetch.readCommitted()))
                 .setTopics(fetchTopics(positions));
+        if (fetch.wantsArrivals()) {
+            body.unknownTaggedFields().add(new RawTaggedField(Arrivals.KAFKA_TAG, new byte[0]));
+        }
         return new Request<>(
                 hasIds ? FETCH : FETCH.versions(FETCH.oldest(), FETCH_BY_ID - 1),
                 body,
@@ -174,7 +180,12 @@ final class PartitionRequests {
                 Math.max(data.lastStableOffset(), -1),
                 Math.max(data.logStartOffset(), -1),
                 records,
-                aborted));
+                aborted,
+                data.unknownTaggedFields().stream()
+                        .filter(field -> field.tag() == Arrivals.KAFKA_TAG)
+                        .map(field -> Arrivals.decode(field.data()))
+                        .findFirst()
+                        .orElse(null)));
     }
 
     static Request<?, Map<SourcePartition, Answer<Long>>> listOffsets(

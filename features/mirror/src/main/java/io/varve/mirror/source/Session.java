@@ -99,6 +99,9 @@ final class Session {
             return;
         }
         var header = new RequestHeader(api.key(), (short) version, config.clientId(), nextCorrelationId++);
+        if (request.isFetch() && header.headerVersion() < 2) { // X1: that version has no tagged fields.
+            request.body().unknownTaggedFields().clear();
+        }
         try {
             wire.send(RequestUtils.serialize(header.data(), header.headerVersion(), request.body(), (short) version));
         } catch (RuntimeException e) {

@@ -116,7 +116,7 @@ public record BrokerTaskPort(TaskContext node, String link) implements TaskPort 
             long retentionMillis = retention(partition, TopicConfigCatalog.RETENTION_MS);
             return retentionMillis < 0 || ages.cutoff(retentionMillis) <= 0
                     ? query.setBeginning(true)
-                    : query.setTimestampMs(ages.cutoff(retentionMillis));
+                    : query.setTimestampMs(ages.cutoff(retentionMillis)).setByAge(true);
         });
         return new LeaderStates(node).read(partitions).thenCombine(byTime, (states, young) -> {
             List<Long> kept = new ArrayList<>();

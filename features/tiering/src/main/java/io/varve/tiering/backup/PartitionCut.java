@@ -192,8 +192,11 @@ final class PartitionCut {
             }
             DataObjectWriter.Finished object =
                     writer.finish(entry.getLeaderEpoch(), random.nextLong(), entry.getUploadedAtMs());
-            cut.addEntries(object.entry());
-            written.add(object.entry());
+            ObjectEntry aged = object.entry().toBuilder()
+                    .setArrivedByMs(entry.getArrivedByMs())
+                    .build();
+            cut.addEntries(aged);
+            written.add(aged);
             return bucket.call(store -> store.put(
                             Keys.object(to, object.entry()), object.bytes().retainedDuplicate()))
                     .whenComplete((stored, failure) -> object.bytes().release());

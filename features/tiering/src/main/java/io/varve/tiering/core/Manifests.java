@@ -146,9 +146,11 @@ public final class Manifests {
         return entry.getPageEntries() > 0;
     }
 
-    /** Returns the time from which an entry's age counts. Records without timestamps count from their upload. */
-    static long newestMillis(ObjectEntry entry) {
-        return entry.getMaxTimestampMs() >= 0 ? entry.getMaxTimestampMs() : entry.getUploadedAtMs();
+    /** Returns the time from which an entry's age counts (K11). Records without timestamps count from their upload. */
+    public static long newestMillis(ObjectEntry entry) {
+        return entry.getMaxTimestampMs() >= 0
+                ? Math.max(entry.getMaxTimestampMs(), entry.getArrivedByMs())
+                : entry.getUploadedAtMs();
     }
 
     static long sizeBytes(List<ObjectEntry> entries) {

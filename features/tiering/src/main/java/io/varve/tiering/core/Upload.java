@@ -7,6 +7,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.varve.proto.tiering.v1.Manifest;
 import io.varve.proto.tiering.v1.ManifestOrBuilder;
+import io.varve.proto.tiering.v1.ObjectEntry;
 import io.varve.proto.tiering.v1.SpanningTransaction;
 import io.varve.record.BatchHeader;
 import io.varve.replication.LocalLog;
@@ -161,6 +162,11 @@ final class Upload {
             node.charge(heldBytes - roomBytes);
             DataObjectWriter.Finished object =
                     Manifests.append(draft, writer, local.leaderEpoch(), node.random.nextLong(), node.loop.nowMillis());
+            ObjectEntry.Builder entry = draft.getEntriesBuilder(draft.getEntriesCount() - 1);
+            entry.setArrivedByMs(Math.min( // K11
+                    entry.getUploadedAtMs(),
+                    local.arrivals()
+                            .agingFrom(entry.getBaseOffset(), entry.getEndOffset(), entry.getMaxTimestampMs())));
             if (!isLastBatchComparable) {
                 draft.clearLastBatchCrc();
             }

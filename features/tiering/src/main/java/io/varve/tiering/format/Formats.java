@@ -120,6 +120,7 @@ public final class Formats {
             page.setEndOffset(entry.getEndOffset())
                     .setSizeBytes(page.getSizeBytes() + entry.getSizeBytes())
                     .setMaxTimestampMs(Math.max(page.getMaxTimestampMs(), entry.getMaxTimestampMs()))
+                    .setArrivedByMs(Math.max(page.getArrivedByMs(), entry.getArrivedByMs()))
                     .setUploadedAtMs(Math.max(page.getUploadedAtMs(), entry.getUploadedAtMs()));
         }
         return new NewPage(page.build(), bytes);

@@ -12,6 +12,7 @@ import io.varve.replication.Delivery;
 import io.varve.replication.ReadIsolation;
 import io.varve.replication.ReadRequest;
 import io.varve.storage.AbortedRange;
+import io.varve.storage.Arrivals;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -89,6 +90,10 @@ final class FetchPosition implements ReadHandle.Listener {
     /** A redirect can arrive between two requests. A new reader would find any other error again, but not this one (P56). */
     private boolean isRedirectPending(Error why) {
         return !isErrorSent && why.containsMetadata(ReadHandle.PREFERRED_REPLICA);
+    }
+
+    Arrivals arrivals() {
+        return handle.arrivals();
     }
 
     void errorSent() {

@@ -6,6 +6,7 @@ import io.varve.broker.error.BrokerException;
 import io.varve.kafka.wire.KafkaConnection;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.replication.ReadIsolation;
+import io.varve.storage.Arrivals;
 import java.lang.ref.WeakReference;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -25,6 +26,7 @@ import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.types.RawTaggedField;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -293,6 +295,8 @@ final class FetchSet {
         Set<FetchedPartition> next = new LinkedHashSet<>();
         List<FetchedPartition> served = new ArrayList<>();
         int left = open.maxBytes();
+        boolean wantsArrivals =
+                open.unknownTaggedFields().stream().anyMatch(field -> field.tag() == Arrivals.KAFKA_TAG);
         for (FetchedPartition partition : pending) {
             partition.countedBytes = 0;
             partition.isAwaited = false;
@@ -308,6 +312,11 @@ final class FetchSet {
                     ? 0
                     : position.take(data, maxBytes, served.isEmpty(), creditBytes(partition, open));
             left -= bytes;
+            if (wantsArrivals && position != null) { // X29
+                data.unknownTaggedFields()
+                        .add(new RawTaggedField(
+                                Arrivals.KAFKA_TAG, position.arrivals().encode()));
+            }
             if (partition.report(data) || isFailed || bytes > 0) {
                 append(response.responses(), partition.topic, data);
             }

@@ -11,8 +11,10 @@ import io.varve.replication.AppendResult;
 import io.varve.replication.LeaderState;
 import io.varve.replication.OffsetAnswer;
 import io.varve.replication.OpenTransactions;
+import io.varve.storage.Arrivals;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -190,6 +192,11 @@ final class CopyRun {
             progress.note = "partition " + partition.name() + " was not compared with the source at offset " + endOffset
                     + ", because the source no longer has the records before it";
         }
+        core.port.adopt( // X29: a source that keeps no arrivals deletes by the timestamps.
+                partition.log,
+                partition.leaderEpoch,
+                Objects.requireNonNullElse(
+                        fetched.arrivals(), Arrivals.byTimestamps(fetched.highWatermark(), core.port.wallMillis())));
         partition.hasMatched = true;
         isComparing = false;
         withheldEndOffset = NONE;

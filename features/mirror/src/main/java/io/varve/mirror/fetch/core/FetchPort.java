@@ -11,6 +11,7 @@ import io.varve.mirror.api.SourcePartition;
 import io.varve.replication.AppendResult;
 import io.varve.replication.LeaderState;
 import io.varve.replication.OffsetAnswer;
+import io.varve.storage.Arrivals;
 import io.varve.storage.LogId;
 import java.nio.ByteBuffer;
 import java.util.Collection;
@@ -53,6 +54,9 @@ public interface FetchPort {
 
     /** Appends all batches or none (X5), and charges the produce share until the result. It copies the bytes before it returns. */
     void append(LogId log, int leaderEpoch, List<ByteBuffer> batches, Consumer<AppendResult> done);
+
+    /** Gives a local partition the arrivals of its source, before the later appends (X29). */
+    void adopt(LogId log, int leaderEpoch, Arrivals arrivals);
 
     void trim(LogId log, int leaderEpoch, long offset, Consumer<OffsetAnswer> done);
 

@@ -82,7 +82,10 @@ final class Lane {
             positions.add(new Fetch.Position(partition.source(), partition.fetchOffset(), partitionBytes));
         }
         sentWallMillis = core.port.wallMillis();
-        core.port.fetch(new Fetch(broker, index, positions, maxBytes, waitMillis, false), this::onAnswer);
+        boolean wantsArrivals =
+                partitions.stream().anyMatch(partition -> partition.run().isComparing());
+        core.port.fetch(
+                new Fetch(broker, index, positions, maxBytes, waitMillis, false, wantsArrivals), this::onAnswer);
     }
 
     private void onAnswer(Answer<Fetched> answer) {

@@ -22,6 +22,7 @@ import io.varve.replication.LeaderState;
 import io.varve.replication.OffsetAnswer;
 import io.varve.replication.RejectReason;
 import io.varve.replication.WriteMode;
+import io.varve.storage.Arrivals;
 import io.varve.storage.Durability;
 import io.varve.storage.LogId;
 import java.nio.ByteBuffer;
@@ -274,6 +275,9 @@ final class FetchWorld implements FetchPort {
     public boolean hasRoom() {
         return hasRoom;
     }
+
+    @Override
+    public void adopt(LogId id, int leaderEpoch, Arrivals arrivals) {}
 
     @Override
     public void append(LogId id, int leaderEpoch, List<ByteBuffer> batches, Consumer<AppendResult> done) {
