@@ -378,6 +378,10 @@ public final class Partition {
         loop.post(() -> shell.readers().aborted().recordsRemoved(offset));
     }
 
+    public PartitionArrivals arrivals() {
+        return new PartitionArrivals(this, log.arrivals(), replica, this::event);
+    }
+
     public ReplicaRepair repair() {
         return new ReplicaRepair(shell, loop, runtime);
     }

@@ -27,7 +27,6 @@ import io.varve.storage.Chunk;
 import io.varve.storage.LogId;
 import io.varve.transport.ProduceBatch;
 import java.nio.ByteBuffer;
-import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -348,7 +347,6 @@ public final class Appender implements AutoCloseable {
     void appended(PendingAppend pending, long nanos) {
         account.release(pending.sizeBytes);
         plane.times.appended(nanos);
-        plane.expiredArrivals().stored(Objects.requireNonNull(pending.topic), topics.caller(), pending.maxTimestamp);
         if (pending.expectedEndOffset != Append.ANY_OFFSET) {
             plane.times.conditionalAppend(null);
         }

@@ -33,7 +33,6 @@ public final class DataPlane {
     private final DataLimits limits;
     private final RackTraffic rackTraffic = new RackTraffic();
     private final FetchSessionMemory fetchSessions = new FetchSessionMemory();
-    private final ExpiredArrivals expiredArrivals;
     private final PartitionQueries queries;
     private final RecordAppends appends;
 
@@ -67,7 +66,6 @@ public final class DataPlane {
         this.produceBudget = new MemoryBudget(MemoryBudget.Kind.PRODUCE, limits.produceBudgetBytes(), resources);
         this.readBudget = new MemoryBudget(MemoryBudget.Kind.READ, limits.readBudgetBytes(), resources);
         this.queries = new PartitionQueries(lookup, router, writer.clock());
-        this.expiredArrivals = new ExpiredArrivals(writer.clock());
         this.appends = new RecordAppends(this);
     }
 
@@ -107,10 +105,6 @@ public final class DataPlane {
 
     public PartitionLookup lookup() {
         return lookup;
-    }
-
-    public ExpiredArrivals expiredArrivals() {
-        return expiredArrivals;
     }
 
     public RackTraffic rackTraffic() {

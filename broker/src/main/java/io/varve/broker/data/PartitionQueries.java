@@ -169,7 +169,12 @@ public final class PartitionQueries {
         CompletableFuture<OffsetAnswer> answer = switch (query.getPositionCase()) {
             case BEGINNING, TRIM_BEFORE -> partition.beginning();
             case END -> partition.end(isolation(query.getIsolation()));
-            case TIMESTAMP_MS -> partition.at(query.getTimestampMs(), isolation(query.getIsolation()));
+            case TIMESTAMP_MS ->
+                query.getByAge()
+                        ? partition
+                                .arrivals()
+                                .firstYoung(query.getTimestampMs(), nowMillis(), isolation(query.getIsolation()))
+                        : partition.at(query.getTimestampMs(), isolation(query.getIsolation()));
             case OFFSET -> RecordTimes.of(partition, query.getOffset());
             case POSITION_NOT_SET ->
                 throw new BrokerException(

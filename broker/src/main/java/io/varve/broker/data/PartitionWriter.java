@@ -65,9 +65,6 @@ public final class PartitionWriter {
         /** The size of the batch, or of its conversion if that is larger. */
         int sizeBytes;
 
-        /** The batch's newest timestamp, as it is stored. */
-        long maxTimestamp;
-
         RecordValidation validation = RecordValidation.NONE;
         boolean verifiesMaxTimestamp;
 
@@ -285,7 +282,6 @@ public final class PartitionWriter {
             boolean matches = codec == null || codec == BatchHeader.codec(batch, 0);
             if (matches && queuedForCodecs.get() == 0 && passesAtOnce(check, partition, batch, write)) {
                 append.chunk().reloadHeader();
-                write.maxTimestamp = append.chunk().maxTimestamp();
                 partition.append(append);
             } else { // A batch that needs no conversion waits too, so that it does not overtake an earlier one.
                 appendAfterCodecs(partition, append, matches ? null : codec, check, write);
@@ -344,7 +340,6 @@ public final class PartitionWriter {
                     Chunk chunk =
                             codec == null ? append.chunk() : convert(partition, append.chunk(), batch, codec, write);
                     chunk.reloadHeader();
-                    write.maxTimestamp = chunk.maxTimestamp();
                     partition.append(new Append(
                             chunk,
                             append.acks(),

@@ -187,22 +187,11 @@ public final class RecordAppends {
                     release.run();
                     if (failure != null) {
                         appender.countRefusal(BrokerException.errorOf(failure));
-                    } else {
-                        plane.expiredArrivals().stored(topic, caller, maxTimestamp(request));
                     }
                 })
                 .thenApply(response -> response.toBuilder()
                         .setThrottleMs(Math.max(response.getThrottleMs(), throttleMillis))
                         .build());
-    }
-
-    /** A record without a timestamp gets the leader's time. */
-    private static long maxTimestamp(AppendRequest request) {
-        long max = 0;
-        for (NewRecord record : request.getRecordsList()) {
-            max = Math.max(max, record.hasTimestampMs() ? record.getTimestampMs() : Long.MAX_VALUE);
-        }
-        return max;
     }
 
     private CompletableFuture<AppendResponse> forward(Caller caller, Route route, AppendRequest request) {

@@ -190,7 +190,6 @@ public final class Diagnostics {
         return new HealthCheck(cluster, fenced)
                 .describe(Uuids.toText(context.node().clusterId())).toBuilder()
                         .addAllNotices(notices)
-                        .addAllNotices(ExpiryNotices.of(cluster, caller::seesTopic))
                         .build();
     }
 
@@ -222,11 +221,8 @@ public final class Diagnostics {
                     request.hasPartition() ? OptionalInt.of(request.getPartition()) : OptionalInt.empty();
             var descriptions = new PartitionDescriptions(context.nodes());
             return snapshot()
-                    .thenCompose(cluster -> new Explanations(cluster, fenced)
-                            .ofTopic(request.getTopic(), partition, descriptions)
-                            .thenApply(own -> own.toBuilder()
-                                    .addAllNotices(ExpiryNotices.of(cluster, request.getTopic()::equals))
-                                    .build()))
+                    .thenCompose(cluster ->
+                            new Explanations(cluster, fenced).ofTopic(request.getTopic(), partition, descriptions))
                     .thenCombine(
                             openTransactions.of(caller, context.image().get(), request.getTopic(), partition),
                             Diagnostics::withTransactions)

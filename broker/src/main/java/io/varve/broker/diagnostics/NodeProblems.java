@@ -120,7 +120,8 @@ public final class NodeProblems {
     /** Returns what the nodes have recently refused at their limits, and their {@link #NEWER_NOTICES}. All are notices. */
     static List<ClusterProblem> refusals(ClusterSnapshot cluster) {
         return reported(cluster)
-                .filter(notice -> !notice.getReason().equals(ExpiryNotices.REASON))
+                // Release 0.6.0 sends this one, which names topics that the caller may not see.
+                .filter(notice -> !notice.getReason().equals("EXPIRED_ON_ARRIVAL"))
                 .toList();
     }
 

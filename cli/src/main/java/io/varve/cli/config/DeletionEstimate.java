@@ -121,7 +121,8 @@ record DeletionEstimate(String sentence, boolean isLarge) {
                 .forEach(partition -> request.addQueriesBuilder()
                         .setTopic(topic.getName())
                         .setPartition(partition.getPartition())
-                        .setTimestampMs(millis));
+                        .setTimestampMs(millis)
+                        .setByAge(true));
         return calls.call(getListOffsetsMethod(), request.build()).getResultsList();
     }
 

@@ -4,7 +4,6 @@ package io.varve.node.bootstrap;
 import io.varve.broker.admin.StaleMetadata;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.MemoryBudget;
-import io.varve.broker.diagnostics.ExpiryNotices;
 import io.varve.broker.diagnostics.NodeProblems;
 import io.varve.broker.diagnostics.StallProblems;
 import io.varve.broker.diagnostics.ThrottlingNotices;
@@ -226,8 +225,6 @@ final class NodeInspector implements LocalNodeState {
                 .addAllRefusals(metrics.refusals().notices())
                 .addAllRefusals(ThrottlingNotices.of(
                         nodeId, base.access().control().quotas().throttled()))
-                .addAllRefusals(
-                        ExpiryNotices.ofNode(nodeId, data.expiredArrivals().recent(base.image())))
                 .setMetadataAgeMs(metadataAge().orElse(Duration.ZERO).toMillis())
                 .setMetadataStale(metadataAge().isPresent())
                 .addAllStalls(StallProblems.report(nodeId, health.progress(), nowMillis()))

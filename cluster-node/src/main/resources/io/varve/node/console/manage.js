@@ -86,7 +86,7 @@ async function retentionEstimate(topic, changed) {
     one < 0 ? Infinity : one,
   );
   const timestampMs = String(Math.max(0, Date.now() - millis));
-  const queries = partitions.map(({ partition }) => ({ topic, partition, timestampMs }));
+  const queries = partitions.map(({ partition }) => ({ topic, partition, timestampMs, byAge: true }));
   const { results } = await call("ListOffsets", { queries, forward: true });
   const records = partitions.map((one) => one.highWatermark - one.logStartOffset);
   const deleted = partitions.map(({ logStartOffset, sizeBytes, tiers }, i) => {

@@ -58,6 +58,11 @@ record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil, l
         return find(state, ages, stableOffset, false, Long.MAX_VALUE);
     }
 
+    /** K11 */
+    private static long agingFrom(LogState state, Segment segment) {
+        return state.arrivals.get().agingFrom(segment.baseOffset(), segment.endOffset(), segment.timestampBound());
+    }
+
     private static Optional<CompactionPlan> find(
             LogState state, Ages ages, long stableOffset, boolean isDiskFull, long horizonMax) {
         CompactionSettings settings = state.settings().compaction();
@@ -72,7 +77,7 @@ record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil, l
         long dirtyBytes = 0;
         boolean overdue = false;
         for (Segment segment : state.segments().sealed()) {
-            boolean young = settings.minLagMillis() > 0 && ages.of(segment.timestampBound()) < settings.minLagMillis();
+            boolean young = settings.minLagMillis() > 0 && ages.of(agingFrom(state, segment)) < settings.minLagMillis();
             if (segment.endOffset() > Math.min(stableOffset, state.offsets.flushedEnd()) || young) {
                 break;
             }
