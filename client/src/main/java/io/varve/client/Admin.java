@@ -53,12 +53,18 @@ public interface Admin {
 
     /**
      * Increases the number of partitions of a topic to {@code total}. A key may map to a different partition
-     * afterwards, so records with the same key are not ordered across the change.
+     * afterwards, so records with the same key are not ordered across the change. A compacted topic refuses it with POLICY_VIOLATION.
      */
     default CompletableFuture<Void> createPartitions(String topic, int total) {
         throw new UnsupportedOperationException(
                 "createPartitions is not supported by this implementation of Admin: use VarveClient.admin()");
     }
+
+    /**
+     * Like {@link #createPartitions}, but also for a compacted topic. The old values of a key that maps to a different partition then stay,
+     * because its new values and tombstones miss them.
+     */
+    CompletableFuture<Void> forceCreatePartitions(String topic, int total);
 
     /** Lists the topics, ordered by name. Internal topics such as {@code __consumer_offsets} are omitted. */
     CompletableFuture<List<TopicListing>> listTopics();

@@ -14,6 +14,7 @@ import io.varve.metadata.image.CommandResult.TopicResult;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.machine.FeatureLevels;
+import io.varve.metadata.topic.PartitionIncrease;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.metadata.topic.TopicNames;
 import io.varve.proto.ErrorReasons;
@@ -308,9 +309,25 @@ public final class TopicAdmin {
         List<List<Integer>> assignments = topic.getAssignmentsList().stream()
                 .map(ReplicaAssignment::getReplicasList)
                 .toList();
+        Optional<Error> unforced = context.image()
+                .get()
+                .topic(topic.getName())
+                .filter(known -> !topic.getForce() && PartitionIncrease.needsForce(known))
+                .map(known -> Refusals.of(
+                        ErrorReason.ERROR_REASON_POLICY_VIOLATION,
+                        "topic " + known.name() + " is compacted, and with " + topic.getPartitions()
+                                + " partitions instead of " + known.partitions().size()
+                                + ", new values and tombstones would miss the old values of their keys",
+                        "copy it to a new topic with more partitions, or force the change with varve topic alter --force or the topic config "
+                                + PartitionIncrease.FORCE + "=true"));
+        // The controller's refusals come first, because force would not help with them.
         return context.controllerFor(caller)
-                .createPartitions(topic.getName(), topic.getPartitions(), assignments, validateOnly)
+                .createPartitions(
+                        topic.getName(), topic.getPartitions(), assignments, validateOnly || unforced.isPresent())
                 .thenApply(done -> {
+                    if (done.error().isEmpty() && unforced.isPresent()) {
+                        return notExtended(topic, unforced.get());
+                    }
                     var result = CreatePartitionsResult.newBuilder().setName(topic.getName());
                     done.error().map(AdminErrors::of).ifPresent(result::setError);
                     return result.setPartitions(done.partitions()).build();

@@ -65,7 +65,7 @@ public final class DataPlane {
         this.refusals = metrics.refusals();
         this.produceBudget = new MemoryBudget(MemoryBudget.Kind.PRODUCE, limits.produceBudgetBytes(), resources);
         this.readBudget = new MemoryBudget(MemoryBudget.Kind.READ, limits.readBudgetBytes(), resources);
-        this.queries = new PartitionQueries(lookup, router, writer.clock());
+        this.queries = new PartitionQueries(lookup, router, writer.clock(), resources.codecs());
         this.appends = new RecordAppends(this);
     }
 

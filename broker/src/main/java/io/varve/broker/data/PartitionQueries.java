@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /** Answers questions about offsets, leader epochs and producers. Futures fail with a {@link BrokerException}. <i>Thread-safe.</i> */
@@ -55,8 +56,10 @@ public final class PartitionQueries {
     private final PartitionLookup lookup;
     private final LeaderRouter router;
     private final LoopClock clock;
+    private final Executor codecs;
 
-    PartitionQueries(PartitionLookup lookup, LeaderRouter router, LoopClock clock) {
+    PartitionQueries(PartitionLookup lookup, LeaderRouter router, LoopClock clock, Executor codecs) {
+        this.codecs = codecs;
         this.lookup = lookup;
         this.router = router;
         this.clock = clock;
@@ -175,7 +178,9 @@ public final class PartitionQueries {
                                 .arrivals()
                                 .firstYoung(query.getTimestampMs(), nowMillis(), isolation(query.getIsolation()))
                         : partition.at(query.getTimestampMs(), isolation(query.getIsolation()));
-            case OFFSET -> RecordTimes.of(partition, query.getOffset());
+            case OFFSET ->
+                new RecordTimes(partition, query.getIsolation() != Isolation.ISOLATION_READ_UNCOMMITTED, codecs)
+                        .next(query.getOffset());
             case POSITION_NOT_SET ->
                 throw new BrokerException(
                         ErrorReason.ERROR_REASON_INVALID_REQUEST,

@@ -144,10 +144,32 @@ public final class RecordAppends {
         if (request.hasPartition()) {
             return request.getPartition();
         }
-        ByteString key = key(request.getRecords(0));
-        return key == null
-                ? Math.floorMod(roundRobin.getAndIncrement(), topic.partitions().size())
-                : Murmur2.partitionOf(key.toByteArray(), topic.partitions().size());
+        int byKeys = partitionOfKeys(topic, request);
+        return byKeys >= 0
+                ? byKeys
+                : Math.floorMod(roundRobin.getAndIncrement(), topic.partitions().size());
+    }
+
+    /** Returns the partition that all keys belong to, or -1 if there is no key. Elsewhere, a key would miss its order and its tombstone. */
+    private static int partitionOfKeys(TopicImage topic, AppendRequest request) {
+        int shared = -1;
+        for (int i = 0; i < request.getRecordsCount(); i++) {
+            ByteString key = key(request.getRecords(i));
+            int partition = key == null
+                    ? shared
+                    : Murmur2.partitionOf(key.toByteArray(), topic.partitions().size());
+            if (shared >= 0 && partition != shared) {
+                throw new BrokerException(Refusals.of(
+                        ErrorReason.ERROR_REASON_INVALID_REQUEST,
+                        "topic " + topic.name() + ": an append writes to one partition, but " + label(request, i)
+                                + " belongs to partition " + partition + " and the keys before it to partition "
+                                + shared,
+                        "use Publish, which sends each key to its partition, or set partition to force all records into one",
+                        Map.of("topic", topic.name(), RECORD, Integer.toString(i))));
+            }
+            shared = partition;
+        }
+        return shared;
     }
 
     /** A unary call has no stream that the node could stop reading. */

@@ -1,96 +1,120 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
+import io.varve.record.BatchCheck;
 import io.varve.record.BatchHeader;
-import io.varve.record.TimestampType;
+import io.varve.record.BatchReader;
+import io.varve.record.CodecMissingException;
+import io.varve.record.InvalidBatchException;
+import io.varve.record.LogRecord;
 import io.varve.replication.Append;
 import io.varve.replication.Delivery;
 import io.varve.replication.OffsetAnswer;
 import io.varve.replication.Partition;
 import io.varve.replication.PartitionReader;
+import io.varve.replication.ReadIsolation;
 import io.varve.replication.ReadListener;
 import io.varve.replication.ReadRequest;
 import io.varve.replication.RejectReason;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
-/** Finds a record's timestamp in the header of its batch, without decompressing it. */
-final class RecordTimes {
+/**
+ * Finds the next record that a reader gets from an offset on, and its timestamp. <i>Thread-safe.</i>
+ *
+ * @param skipsAborted whether the reader omits the records of aborted transactions
+ * @param codecs decodes the records, which the partition's loop must not
+ */
+record RecordTimes(Partition partition, boolean skipsAborted, Executor codecs) {
+
     private static final int ONE_BATCH = 1; // the first one comes whole, whatever its size
 
-    /** The most transaction markers and empty batches that one query skips. */
-    private static final int SKIPPED_MAX = 64;
+    /** One query skips markers, aborted batches and empty batches in at most this many reads of {@link #SKIP_BYTES}. */
+    private static final int SKIPS_MAX = 64;
+
+    private static final int SKIP_BYTES = 256 << 10;
 
     /** Descriptions of groups and queues ask for times, and must not wait for a hanging object store. */
     private static final int STORE_WAIT_SECONDS = 3;
 
-    /** @param skipTo the offset after the batch if it has no record for applications, or else -1 */
-    private record Batch(OffsetAnswer answer, long skipTo) {}
+    /** @param skipTo the offset after the batches if they have no record for the reader, or else -1 */
+    private record Step(OffsetAnswer answer, long skipTo) {}
 
-    private RecordTimes() {}
-
-    /** Returns the first record from this offset on, or the offset after the last marker or empty batch, without a timestamp, if there is none yet. */
-    static CompletableFuture<OffsetAnswer> of(Partition partition, long offset) {
-        return of(partition, offset, SKIPPED_MAX);
+    /** Returns the first record from this offset on, or the offset after what was skipped, without a timestamp, if none was found. */
+    CompletableFuture<OffsetAnswer> next(long offset) {
+        return next(offset, ONE_BATCH, SKIPS_MAX);
     }
 
-    private static CompletableFuture<OffsetAnswer> of(Partition partition, long offset, int skipsLeft) {
-        return read(partition, offset)
-                .thenCompose(batch -> batch.skipTo() >= 0 && skipsLeft > 0
-                        ? of(partition, batch.skipTo(), skipsLeft - 1)
-                        : CompletableFuture.completedFuture(batch.answer()));
+    private CompletableFuture<OffsetAnswer> next(long offset, int bytes, int skipsLeft) {
+        return read(offset, bytes)
+                .thenCompose(step -> step.skipTo() >= 0 && skipsLeft > 0
+                        ? next(step.skipTo(), SKIP_BYTES, skipsLeft - 1)
+                        : CompletableFuture.completedFuture(step.answer()));
     }
 
-    private static CompletableFuture<Batch> read(Partition partition, long offset) {
-        CompletableFuture<Batch> answer = new CompletableFuture<>();
-        CompletableFuture<PartitionReader> reader = new CompletableFuture<>();
-        reader.complete(partition.read(
-                new ReadRequest(offset, Append.ANY_EPOCH, ONE_BATCH, ONE_BATCH), new ReadListener() {
+    private CompletableFuture<Step> read(long offset, int bytes) {
+        // A record behind an open transaction waits for its reader too, but a committed read does not reach it.
+        ReadIsolation isolation = skipsAborted && offset < partition.lastStableOffset()
+                ? ReadIsolation.COMMITTED
+                : ReadIsolation.UNCOMMITTED;
+        CompletableFuture<Delivery> delivered = new CompletableFuture<>();
+        CompletableFuture<Step> answer = new CompletableFuture<>();
+        PartitionReader reader = partition.read(
+                new ReadRequest(offset, 0, Append.ANY_EPOCH, bytes, bytes, isolation), new ReadListener() {
                     @Override
                     public void onDelivery(Delivery delivery) {
-                        try {
-                            if (delivery.sizeBytes() > 0 || offset >= delivery.highWatermark()) {
-                                answer.complete(found(offset, delivery));
-                            } else { // O10: the reader waits for the object store.
-                                var unused = answer.completeOnTimeout(
-                                        late(partition, offset), STORE_WAIT_SECONDS, TimeUnit.SECONDS);
-                            }
-                        } finally {
-                            delivery.batches().release();
+                        if (delivery.sizeBytes() == 0
+                                && offset < delivery.highWatermark()) { // O10: the reader waits for the object store.
+                            var unused = answer.completeOnTimeout(late(offset), STORE_WAIT_SECONDS, TimeUnit.SECONDS);
+                        } else if (delivered.complete(delivery)) {
+                            return;
                         }
+                        delivery.batches().release();
                     }
 
                     @Override
                     public void onEnd(RejectReason reason, String message) {
-                        answer.complete(new Batch(new OffsetAnswer.Refused(reason, message), -1));
+                        answer.complete(new Step(new OffsetAnswer.Refused(reason, message), -1));
                     }
-                }));
-        return answer.whenComplete((done, failure) -> {
-            var unused = reader.thenAccept(PartitionReader::close);
-        });
+                });
+        var unused = delivered
+                .thenApplyAsync(delivery -> found(offset, delivery), codecs)
+                .whenComplete((step, failure) -> {
+                    delivered.join().batches().release();
+                    var ignored = failure == null ? answer.complete(step) : answer.completeExceptionally(failure);
+                });
+        return answer.whenComplete((done, failure) -> reader.close());
     }
 
-    private static Batch late(Partition partition, long offset) {
+    private Step late(long offset) {
         String message = "partition %s: the object store did not return the record at offset %d within %d s"
                 .formatted(partition.name(), offset, STORE_WAIT_SECONDS);
-        return new Batch(new OffsetAnswer.Refused(RejectReason.KAFKA_STORAGE_ERROR, message), -1);
+        return new Step(new OffsetAnswer.Refused(RejectReason.KAFKA_STORAGE_ERROR, message), -1);
     }
 
-    private static Batch found(long offset, Delivery delivery) {
-        ByteBuffer batch = delivery.batches().nioBuffer();
-        if (!batch.hasRemaining()) {
-            return new Batch(new OffsetAnswer.Found(offset, OffsetAnswer.NO_TIMESTAMP, delivery.leaderEpoch()), -1);
+    private static Step found(long offset, Delivery delivery) {
+        ByteBuffer bytes = delivery.batches().nioBuffer();
+        var aborted = VisibleBatches.byProducer(delivery.aborted());
+        int epoch = delivery.leaderEpoch();
+        long next = offset;
+        for (int at = 0; at < bytes.limit(); at += BatchHeader.sizeInBytes(bytes, at)) {
+            try {
+                BatchReader records = BatchReader.inParts(
+                        bytes.slice(at, BatchHeader.sizeInBytes(bytes, at)), BatchCheck.READABLE_BYTES, offset);
+                boolean isAborted = VisibleBatches.isAborted(aborted, bytes, at);
+                while (!isAborted && records.hasNext()) {
+                    LogRecord record = records.next();
+                    if (record.offset() >= offset) {
+                        return new Step(new OffsetAnswer.Found(record.offset(), record.timestampMs(), epoch), -1);
+                    }
+                }
+            } catch (InvalidBatchException | CodecMissingException unreadable) {
+                return new Step(new OffsetAnswer.Found(next, BatchHeader.maxTimestamp(bytes, at), epoch), -1);
+            }
+            next = Math.max(next, BatchHeader.nextOffset(bytes, at));
         }
-        boolean isSkipped = BatchHeader.isControl(batch, 0) || BatchHeader.recordCount(batch, 0) == 0; // X9
-        // The base timestamp of a marker (T20), or of a batch that Kafka has compacted, may be its delete horizon.
-        long time = BatchHeader.timestampType(batch, 0) == TimestampType.LOG_APPEND_TIME
-                        || BatchHeader.hasDeleteHorizon(batch, 0)
-                ? BatchHeader.maxTimestamp(batch, 0)
-                : BatchHeader.baseTimestamp(batch, 0);
-        return new Batch(
-                new OffsetAnswer.Found(
-                        Math.max(offset, BatchHeader.baseOffset(batch, 0)), time, delivery.leaderEpoch()),
-                isSkipped ? BatchHeader.nextOffset(batch, 0) : -1);
+        return new Step(new OffsetAnswer.Found(next, OffsetAnswer.NO_TIMESTAMP, epoch), next > offset ? next : -1);
     }
 }

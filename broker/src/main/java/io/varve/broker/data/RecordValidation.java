@@ -7,7 +7,6 @@ import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.record.BatchCheck;
-import io.varve.record.BatchHeader;
 import io.varve.record.BatchTimes;
 import io.varve.record.CodecMissingException;
 import io.varve.record.InvalidBatchException;
@@ -65,10 +64,10 @@ enum RecordValidation {
             return batch;
         }
         int memoryBytes = Math.max(maxBatchBytes, BatchTimes.DECOMPRESSED_BYTES_MAX);
-        long expandedBytesMax = BatchCheck.expandedBytesMax(BatchHeader.sizeInBytes(batch, 0));
+
         try {
             ByteBuffer read = keepsRecords ? RecordCheck.uncompressed(batch, memoryBytes) : batch;
-            long newest = RecordCheck.check(read, this == STRUCTURE_AND_KEYS, memoryBytes, expandedBytesMax);
+            long newest = RecordCheck.check(read, this == STRUCTURE_AND_KEYS, memoryBytes, BatchCheck.READABLE_BYTES);
             ProducedHeader.normalize(batch, 0, nowMillis, verifiesMax, newest);
             if (keepsRecords) {
                 ProducedHeader.normalize(read, 0, nowMillis, verifiesMax, newest);
@@ -84,7 +83,9 @@ enum RecordValidation {
             throw new BrokerException(Refusals.of(
                     isTooLarge ? ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE : ErrorReason.ERROR_REASON_INVALID_RECORD,
                     "partition " + partition + ": the batch fails record.validation: " + e.detail(),
-                    isTooLarge ? "send smaller batches" : "correct the producer, or upgrade its client library"));
+                    isTooLarge
+                            ? "send smaller batches, or smaller records"
+                            : "correct the producer, or upgrade its client library"));
         }
     }
 }

@@ -3,6 +3,7 @@ package io.varve.broker.data;
 
 import com.google.protobuf.ByteString;
 import io.varve.proto.v1.StoredRecord;
+import io.varve.record.BatchCheck;
 import io.varve.record.BatchHeader;
 import io.varve.record.LogRecord;
 import io.varve.record.RecordHeader;
@@ -11,7 +12,7 @@ import java.nio.ByteBuffer;
 /** Converts records for the unary calls, whose clients have no batch decoder. */
 public final class StoredRecords {
     /** The most that a reader holds of a decompressed batch at a time. */
-    public static final int DECOMPRESSED_MAX = 64 << 20;
+    public static final int DECOMPRESSED_MAX = BatchCheck.READABLE_BYTES;
 
     private StoredRecords() {}
 

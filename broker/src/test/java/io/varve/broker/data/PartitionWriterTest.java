@@ -168,7 +168,9 @@ class PartitionWriterTest {
         assertThat(BatchHeader.codec(
                         node.partition(0).lastNonEmptyBatch().join().orElseThrow(), 0))
                 .isEqualTo(BatchCodec.NONE);
-        assertThat(RecordTimes.of(node.partition(0), 5).join())
+        assertThat(new RecordTimes(node.partition(0), true, Runnable::run)
+                        .next(5)
+                        .join())
                 .isEqualTo(new OffsetAnswer.Found(far, BatchHeader.maxTimestamp(large, 0), EPOCH + 1));
         try (ReadSession session = node.plane.reads(Caller.cluster(), (why, othersWait) -> {})) {
             var read = session.read(

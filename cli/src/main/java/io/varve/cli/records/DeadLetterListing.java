@@ -69,7 +69,7 @@ public final class DeadLetterListing {
                 ranges.put(partition, new ReadPlan.Range(begin, range.end(), range.endSoFar(), range.log()));
             }
         });
-        return new ReadPlan(ranges, List.of(), false, plan.isolation());
+        return new ReadPlan(ranges, List.of(), false, plan.isolation(), plan.times());
     }
 
     RecordPrinter printer() throws IOException {

@@ -42,6 +42,13 @@ final class InputOptions {
                     "The encoding of csv or objects without a byte-order mark, such as windows-1252 (default: UTF-8 or UTF-16).")
     private @Nullable Charset encoding;
 
+    @Option(
+            names = "--keep-partitions",
+            description =
+                    "With -f jsonl, write each record to the partition that it was read from (default: keys are hashed"
+                            + " again if the topic may have another number of partitions).")
+    private boolean keepsPartitions;
+
     @Mixin
     private CsvOptions csv = new CsvOptions();
 
@@ -78,18 +85,25 @@ final class InputOptions {
                         name + " applies only to -f csv and -f objects", "use -f objects for ordinary JSON Lines");
             }
         }
+        if (keepsPartitions && !isFormat("jsonl?")) {
+            throw CommandFailure.usage("--keep-partitions applies only to -f jsonl", "omit it");
+        }
         csv.separator();
     }
 
     /** Needs a successful {@link #check}. */
-    RecordSource source(CommandSpec command, RecordInput input, SchemaOptions schemas, Consumer<String> notices)
+    RecordSource source(
+            CommandSpec command, RecordInput input, SchemaOptions schemas, int partitions, Consumer<String> notices)
             throws IOException {
         if (isFormat("jsonl?")) {
             String topic = command.positionalParameters().get(0).getValue();
             return new JsonInput(
                     input.stream(),
                     "varve" + ResumeHint.options(command.root(), option -> true) + " produce " + AclWords.shell(topic)
-                            + " -f objects" + ResumeHint.options(command, option -> !option.equals("--format")));
+                            + " -f objects"
+                            + ResumeHint.options(command, option -> !option.matches("--format|--keep-partitions")),
+                    keepsPartitions ? 0 : partitions,
+                    notices);
         }
         if (!readsFields()) {
             // Where the lines are read as JSON, a carriage return or a byte-order mark is harmless.

@@ -11,6 +11,7 @@ import com.fasterxml.jackson.core.io.JsonEOFException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.varve.client.Header;
+import io.varve.record.Murmur2;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -22,13 +23,14 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the JSON records of {@link JsonPrinter} and {@code varve debug dump-records}, as a sequence or an array of objects. It ignores
- * {@code topic}, {@code offset}, {@code leaderEpoch} and {@code deliveryCount}. Confined to one thread.
+ * {@code topic}, {@code leaderEpoch}, {@code deliveryCount} and the value of {@code offset}. Confined to one thread.
  */
 final class JsonInput implements RecordSource {
     /** The length of the largest field in base64. */
@@ -37,6 +39,7 @@ final class JsonInput implements RecordSource {
     private static final Set<String> FIELDS = Set.of(
             "topic",
             "partition",
+            "partitionCount",
             "offset",
             "leaderEpoch",
             "deliveryCount",
@@ -55,11 +58,20 @@ final class JsonInput implements RecordSource {
 
     private final JsonParser json;
     private final String objectsCommand;
+    private final int targetPartitions;
+    private final Consumer<String> notices;
+    private boolean hasMoved;
     private boolean inArray;
     private long number;
 
-    /** @param objectsCommand the command that sends the same input with {@code -f objects} */
-    JsonInput(InputStream in, String objectsCommand) throws IOException {
+    /**
+     * @param objectsCommand the command that sends the same input with {@code -f objects}
+     * @param targetPartitions the partition count of the topic that receives the records, or 0 to keep the partitions of the input
+     */
+    JsonInput(InputStream in, String objectsCommand, int targetPartitions, Consumer<String> notices)
+            throws IOException {
+        this.targetPartitions = targetPartitions;
+        this.notices = notices;
         this.objectsCommand = objectsCommand;
         JsonFactory factory = JsonFactory.builder()
                 .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
@@ -106,13 +118,32 @@ final class JsonInput implements RecordSource {
         if (!partition.isMissingNode() && !(partition.canConvertToInt() && partition.isIntegralNumber())) {
             throw invalid("\"partition\" must be an integer, not " + partition);
         }
+        byte[] key = bytes(from, "key");
+        Integer source = partition.isMissingNode() ? partitionOf(from.path("log")) : (Integer) partition.intValue();
         return new InputRecord(
-                bytes(from, "key"),
+                key,
                 bytes(from, "value"),
-                partition.isMissingNode() ? partitionOf(from.path("log")) : (Integer) partition.intValue(),
+                source == null ? null : target(from, key, source),
                 timestampOf(from),
                 headers(from.path("headers")),
                 0);
+    }
+
+    /** A record with an offset comes from a topic whose partitions may differ from the target's. In any other, the user has chosen the partition. */
+    private int target(JsonNode from, byte @Nullable [] key, int source) {
+        if (targetPartitions == 0
+                || !from.has("offset")
+                || from.path("partitionCount").asInt() == targetPartitions) {
+            return source;
+        }
+        int target = key == null ? source % targetPartitions : Murmur2.partitionOf(key, targetPartitions);
+        if (target != source && !hasMoved) {
+            hasMoved = true;
+            notices.accept(
+                    "records change their partitions, because keys are hashed for the topic's partition count of "
+                            + targetPartitions + "; to prevent this, add --keep-partitions");
+        }
+        return target;
     }
 
     private void checkFields(JsonNode object, Set<String> known) throws IOException {

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.util.MinimalPrettyPrinter;
 import io.varve.client.ConsumerRecord;
 import io.varve.client.Header;
+import io.varve.record.Murmur2;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -56,13 +57,19 @@ final class JsonPrinter implements RecordPrinter {
         json.writeStartObject();
         json.writeStringField("topic", from.topic());
         json.writeNumberField("partition", from.partition());
+        byte[] key = from.key();
+        int count = printed.log().partitionCount();
+        if (key != null && count > 0 && Murmur2.partitionOf(key, count) != from.partition()) {
+            json.writeNumberField(
+                    "partitionCount", count); // Hashing would move this key even in a topic of the same size.
+        }
         json.writeNumberField("offset", from.offset());
         json.writeNumberField("leaderEpoch", from.leaderEpoch());
         if (printed.deliveryCount() > 0) {
             json.writeNumberField("deliveryCount", printed.deliveryCount());
         }
         json.writeStringField("timestamp", RecordFormat.rfc3339(from.timestampMs()));
-        bytes("key", from.key());
+        bytes("key", key);
         json.writeArrayFieldStart("headers");
         for (Header header : from.headers()) {
             json.writeStartObject();

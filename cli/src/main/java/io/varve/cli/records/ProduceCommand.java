@@ -151,7 +151,7 @@ public final class ProduceCommand extends ClientCommand {
                 headers.stream().map(ProduceCommand::header).toList();
         try (RecordInput input = single ? RecordInput.none() : RecordInput.open(file, console());
                 VarveClient client = connection.client(console())) {
-            checkTopic(client);
+            int partitions = checkTopic(client);
             RecordEncoder encoder =
                     schemas.encoder(new AdminCalls(console(), connection, client), !single && formats.countsLines());
             Producer<byte[], byte[]> producer = client.producer()
@@ -169,6 +169,7 @@ public final class ProduceCommand extends ClientCommand {
                     spec(),
                     encoder == null ? input : input.through(encoder.flushingWhenIdle(input.stream())),
                     schemas,
+                    partitions,
                     notice -> note(input.name() + ": " + notice));
             new BulkProduce(console(), producer, template, acks, encoder).run(source, input);
             return ExitStatus.OK.code();
@@ -209,13 +210,14 @@ public final class ProduceCommand extends ClientCommand {
         return Header.of(text.substring(0, equals), text.substring(equals + 1));
     }
 
-    /** Checks that the topic and the partition exist, because a producer would retry an unknown topic until its delivery timeout. */
-    private void checkTopic(VarveClient client) {
+    /** Checks that the topic and the partition exist, because a producer would retry an unknown topic until its delivery timeout. Returns the number of partitions. */
+    private int checkTopic(VarveClient client) {
         TopicDescription described = TopicLookup.describe(client, topic);
         int count = described.partitions().size();
         if (partition != null && (partition < 0 || partition >= count)) {
             throw TopicLookup.noSuchPartition(topic, partition, count);
         }
+        return count;
     }
 
     private static byte @Nullable [] bytes(@Nullable String text) {

@@ -17,8 +17,13 @@ import java.util.Set;
  *
  * @param ranges the ranges that are not empty, in the requested order of partitions
  * @param notices warnings for the user
+ * @param times selects among the records of the ranges
  */
-record ReadPlan(Map<TopicPartition, Range> ranges, List<String> notices, boolean follow, Isolation isolation) {
+record ReadPlan(
+        Map<TopicPartition, Range> ranges, List<String> notices, boolean follow, Isolation isolation, TimeRange times) {
+
+    /** Reading this many offsets takes long enough to need an explanation if nothing is printed. */
+    private static final long LONG_SCAN_OFFSETS = 1_000_000;
     /**
      * Invariant: begin &lt;= end, begin &lt; end unless following.
      *
@@ -40,7 +45,12 @@ record ReadPlan(Map<TopicPartition, Range> ranges, List<String> notices, boolean
 
     /** @param resumed if not empty, the only partitions to read, as TOPIC:PARTITION, with their first offsets */
     static ReadPlan create(VarveClient client, Request request, Map<String, Long> resumed) {
-        List<TopicPartition> partitions = partitions(client, request).stream()
+        Map<String, Integer> counts = new LinkedHashMap<>();
+        request.topics()
+                .forEach(topic -> counts.computeIfAbsent(
+                        topic,
+                        name -> TopicLookup.describe(client, name).partitions().size()));
+        List<TopicPartition> partitions = partitions(counts, request).stream()
                 .filter(partition -> resumed.isEmpty() || resumed.containsKey(ResumeHint.name(partition)))
                 .toList();
         if (partitions.size() < resumed.size() || resumed.values().stream().anyMatch(offset -> offset < 0)) {
@@ -68,6 +78,13 @@ record ReadPlan(Map<TopicPartition, Range> ranges, List<String> notices, boolean
                 notices.add(partition + " ends at offset " + watermark + ", before the requested offset " + begin);
             }
             long wantedEnd = ends.getOrDefault(partition, 0L);
+            if (request.to() instanceof Position.Time) {
+                if (readableEnd - wantedEnd > LONG_SCAN_OFFSETS) {
+                    notices.add(
+                            "later records can have earlier timestamps, so each partition is read to its end; to stop sooner, give --to an offset");
+                }
+                wantedEnd = Long.MAX_VALUE;
+            }
             if (!request.follow() && (request.to() instanceof Position.End || wantedEnd > readableEnd)) {
                 bounds.openTransaction(partition).ifPresent(notices::add);
             }
@@ -77,17 +94,21 @@ record ReadPlan(Map<TopicPartition, Range> ranges, List<String> notices, boolean
                         + "; add --isolation read_committed to leave them out");
             }
             if (begin < end) {
-                ranges.put(partition, new Range(begin, end, Math.min(end, readableEnd), bounds.log(partition)));
+                ReadRecord.Log log = bounds.log(partition).inTopicOf(counts.getOrDefault(partition.topic(), 0));
+                ranges.put(partition, new Range(begin, end, Math.min(end, readableEnd), log));
             }
         }
         return new ReadPlan(
-                ranges, List.copyOf(notices), request.follow(), request.view().isolation());
+                ranges,
+                List.copyOf(notices),
+                request.follow(),
+                request.view().isolation(),
+                TimeRange.of(request.from(), request.to()));
     }
 
-    private static List<TopicPartition> partitions(VarveClient client, Request request) {
+    private static List<TopicPartition> partitions(Map<String, Integer> counts, Request request) {
         List<TopicPartition> all = new ArrayList<>();
-        for (String topic : request.topics().stream().distinct().toList()) {
-            int count = TopicLookup.describe(client, topic).partitions().size();
+        counts.forEach((topic, count) -> {
             for (int partition : request.partitions()) {
                 if (partition < 0 || partition >= count) {
                     throw TopicLookup.noSuchPartition(topic, partition, count);
@@ -97,7 +118,7 @@ record ReadPlan(Map<TopicPartition, Range> ranges, List<String> notices, boolean
             for (int partition = 0; request.partitions().isEmpty() && partition < count; partition++) {
                 all.add(new TopicPartition(topic, partition));
             }
-        }
+        });
         return all.stream().distinct().toList();
     }
 }

@@ -22,6 +22,17 @@ record ReadRecord(ConsumerRecord<byte[], byte[]> record, Log log, long index, in
         return new ReadRecord(delivery.record(), UNKNOWN_LOG, index, delivery.deliveryCount());
     }
 
-    /** @param lastStableOffset the high watermark if the command did not need the real one */
-    record Log(long startOffset, long lastStableOffset, long highWatermark) {}
+    /**
+     * @param lastStableOffset the high watermark if the command did not need the real one
+     * @param partitionCount that of the topic, or 0 if it is unknown
+     */
+    record Log(long startOffset, long lastStableOffset, long highWatermark, int partitionCount) {
+        Log(long startOffset, long lastStableOffset, long highWatermark) {
+            this(startOffset, lastStableOffset, highWatermark, 0);
+        }
+
+        Log inTopicOf(int partitions) {
+            return new Log(startOffset, lastStableOffset, highWatermark, partitions);
+        }
+    }
 }

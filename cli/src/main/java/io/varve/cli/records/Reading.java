@@ -190,7 +190,7 @@ final class Reading {
                     if (printed == limit || range == null || each.offset() >= range.end()) {
                         break;
                     }
-                    if (!printer.wants(each)) {
+                    if (!plan.times().contains(each.timestampMs()) || !printer.wants(each)) {
                         continue;
                     }
                     printer.print(new ReadRecord(each, range.log(), printed));

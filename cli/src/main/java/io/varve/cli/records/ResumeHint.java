@@ -5,6 +5,7 @@ import static io.varve.proto.AclWords.shell;
 
 import io.varve.client.TopicPartition;
 import io.varve.proto.AclWords;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -34,8 +35,11 @@ record ResumeHint(
 
     /** @param positions the next offset of each unfinished partition */
     String at(Map<TopicPartition, Long> positions, long printed) {
+        String from = command.findOption("--from").getValue();
+        // A time also selects among the records that follow.
+        boolean keepsFrom = from != null && Position.parse(from, Instant.now()) instanceof Position.Time;
         return INTRODUCTION
-                + consume(option -> !START_OPTIONS.contains(option), printed)
+                + consume(option -> !START_OPTIONS.contains(option) || (keepsFrom && option.equals("--from")), printed)
                 + " --resume "
                 + shell(positions.entrySet().stream()
                         .map(entry -> name(entry.getKey()) + "=" + entry.getValue())

@@ -24,11 +24,13 @@ final class TailSearch {
     private static final int GROWTH_FACTOR = 8;
 
     private final Consumer<byte[], byte[]> consumer;
+    private final TimeRange times;
     private final int wanted;
     private final Duration timeout;
 
-    private TailSearch(Consumer<byte[], byte[]> consumer, int wanted, Duration timeout) {
+    private TailSearch(Consumer<byte[], byte[]> consumer, TimeRange times, int wanted, Duration timeout) {
         this.consumer = consumer;
+        this.times = times;
         this.wanted = wanted;
         this.timeout = timeout;
     }
@@ -40,7 +42,7 @@ final class TailSearch {
                 .isolation(plan.isolation())
                 .onOutOfRange(OutOfRange.FAIL)
                 .build()) {
-            TailSearch search = new TailSearch(consumer, wanted, timeout);
+            TailSearch search = new TailSearch(consumer, plan.times(), wanted, timeout);
             plan.ranges().forEach((partition, range) -> {
                 long begin = search.begin(partition, range);
                 if (begin < range.end()) {
@@ -48,7 +50,7 @@ final class TailSearch {
                 }
             });
         }
-        return new ReadPlan(ranges, plan.notices(), plan.follow(), plan.isolation());
+        return new ReadPlan(ranges, plan.notices(), plan.follow(), plan.isolation(), plan.times());
     }
 
     private long begin(TopicPartition partition, ReadPlan.Range range) {
@@ -82,7 +84,7 @@ final class TailSearch {
                 continue;
             }
             for (ConsumerRecord<byte[], byte[]> each : records) {
-                if (each.offset() < end) {
+                if (each.offset() < end && times.contains(each.timestampMs())) {
                     last.addLast(each.offset());
                 }
                 if (last.size() > wanted) {

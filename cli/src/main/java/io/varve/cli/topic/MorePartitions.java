@@ -17,15 +17,19 @@ import java.util.List;
  *
  * @param total the new number of partitions of each topic
  * @param dryRun whether the request is only validated
+ * @param force whether compacted topics get the partitions too
  */
-record MorePartitions(List<String> topics, int total, boolean dryRun) {
+record MorePartitions(List<String> topics, int total, boolean dryRun, boolean force) {
     /** Creates the partitions, warns about the effect on keyed records, and returns the exit code. */
     int make(AdminCalls calls, boolean json, Console console) {
         CreatePartitionsRequest.Builder request =
                 CreatePartitionsRequest.newBuilder().setValidateOnly(dryRun);
         topics.stream()
                 .distinct()
-                .forEach(topic -> request.addTopicsBuilder().setName(topic).setPartitions(total));
+                .forEach(topic -> request.addTopicsBuilder()
+                        .setName(topic)
+                        .setPartitions(total)
+                        .setForce(force));
         CreatePartitionsResponse answer = calls.call(getCreatePartitionsMethod(), request.build());
         ItemFailures failures = new ItemFailures();
         int succeeded = 0;
@@ -42,8 +46,8 @@ record MorePartitions(List<String> topics, int total, boolean dryRun) {
             console.println(ProtoJson.of(answer));
         } else if (succeeded > 0) {
             console.note("records with keys may go to other partitions from now on, so a key's new records"
-                    + " are not ordered after its old ones, and a compacted topic may keep an old value of a"
-                    + " key beside the new one");
+                    + " are not ordered after its old ones"
+                    + (force ? ", and in a compacted topic they do not remove them" : ""));
         }
         return failures.finish(json, console);
     }

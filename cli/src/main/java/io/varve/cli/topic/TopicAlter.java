@@ -50,6 +50,12 @@ final class TopicAlter extends ReportCommand {
     private int partitions;
 
     @Option(
+            names = "--force",
+            description =
+                    "Add partitions to a compacted topic too. The new values and tombstones of a key then miss its old values, which stay.")
+    private boolean force;
+
+    @Option(
             names = "--dry-run",
             description = "Validate the change without applying it, and count the records that it would delete.")
     private boolean dryRun;
@@ -79,6 +85,6 @@ final class TopicAlter extends ReportCommand {
         }
         return configs
                 ? changes.make(calls, output.json(), console())
-                : new MorePartitions(names, partitions, dryRun).make(calls, output.json(), console());
+                : new MorePartitions(names, partitions, dryRun, force).make(calls, output.json(), console());
     }
 }

@@ -29,7 +29,8 @@ class JsonInputTest {
     void shouldReadWhatWindowsSavesAsUtf16() throws IOException {
         byte[] utf16 = "\ufeff{\"value\":\"caf\u00e9\"}\r\n".getBytes(java.nio.charset.StandardCharsets.UTF_16LE);
 
-        assertThat(value(new JsonInput(new ByteArrayInputStream(utf16), ""))).isEqualTo("caf\u00e9");
+        assertThat(value(new JsonInput(new ByteArrayInputStream(utf16), "", 0, notice -> {})))
+                .isEqualTo("caf\u00e9");
     }
 
     @Test
@@ -91,7 +92,7 @@ class JsonInputTest {
     }
 
     private static RecordSource input(String text) throws IOException {
-        return new JsonInput(new ByteArrayInputStream(text.getBytes(UTF_8)), "");
+        return new JsonInput(new ByteArrayInputStream(text.getBytes(UTF_8)), "", 0, notice -> {});
     }
 
     private static String value(RecordSource source) throws IOException {

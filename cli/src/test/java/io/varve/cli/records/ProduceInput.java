@@ -37,7 +37,7 @@ final class ProduceInput {
         List<String> results = new ArrayList<>();
         try (input) {
             RecordSource source =
-                    formats.source(command, input, (SchemaOptions) mixin(command, "schemas"), results::add);
+                    formats.source(command, input, (SchemaOptions) mixin(command, "schemas"), 1, results::add);
             for (var next = source.next(); next != null; next = source.next()) {
                 byte[] key = next.key();
                 results.add((key == null ? "" : new String(key, UTF_8) + " ")

@@ -53,13 +53,13 @@ class RecordCopyTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
     void shouldCopyAnyRecordByJsonLines(long seed) throws IOException {
-        checkCopy(seed, JsonPrinter::lines, in -> new JsonInput(in, ""));
+        checkCopy(seed, JsonPrinter::lines, in -> new JsonInput(in, "", 0, notice -> {}));
     }
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
     void shouldCopyAnyRecordByAJsonArray(long seed) throws IOException {
-        checkCopy(seed, JsonPrinter::array, in -> new JsonInput(in, ""));
+        checkCopy(seed, JsonPrinter::array, in -> new JsonInput(in, "", 0, notice -> {}));
     }
 
     @Test

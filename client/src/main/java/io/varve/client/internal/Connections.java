@@ -13,6 +13,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.varve.client.VarveException;
 import io.varve.proto.v1.SecurityServiceGrpc;
 import io.varve.proto.v1.WhoAmIRequest;
+import io.varve.record.BatchCheck;
 import io.varve.transport.ChannelFactory;
 import io.varve.transport.ChannelSettings;
 import io.varve.transport.ClientTrust;
@@ -40,7 +41,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Connections implements AutoCloseable {
     /** The largest batch that any topic accepts, which also bounds the size of a node's messages. */
-    public static final int MAX_BATCH_BYTES = 64 << 20;
+    public static final int MAX_BATCH_BYTES = BatchCheck.READABLE_BYTES;
 
     private static final Metadata.Key<String> CLIENT_ID =
             Metadata.Key.of("x-client-id", Metadata.ASCII_STRING_MARSHALLER);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The actions that create, configure, grow and delete a topic. The node parses config values, as it does for the CLI.
 import { call, only } from "./api.js";
+import { checkbox } from "./controls.js";
 import { change, columns, hinted, warning } from "./dialog.js";
 import { count, counted, parseWhole, sum, withUnit } from "./format.js";
 import { address, field, table, withCommands } from "./parts.js";
@@ -131,13 +132,17 @@ export const addPartitions = ({ topic }) => ({
   title: `Add partitions to ${topic}`,
   verb: "Add",
   confirm: topic,
-  fields: () => [
+  load: async () => only((await call("DescribeTopicConfigs", { topics: [topic] })).topics).configs,
+  fields: (configs) => [
     warning("Partitions cannot be removed, and a key may map to a different partition afterwards."),
     field("New total number of partitions", { name: "partitions", inputmode: "numeric", required: true }),
+    configs.some(({ name, value }) => name === "cleanup.policy" && value.includes("compact")) &&
+      checkbox("Force, although new values and tombstones then miss the old values", "force", {}),
   ],
   async run(typed) {
     const partitions = parsePositive("partition count", typed.partitions);
-    only((await change("CreatePartitions", { topics: [{ name: topic, partitions }] })).results);
+    const topics = [{ name: topic, partitions, force: Boolean(typed.force) }];
+    only((await change("CreatePartitions", { topics })).results);
     return { message: `Topic ${topic} now has ${counted(partitions, "partition")}.` };
   },
 });

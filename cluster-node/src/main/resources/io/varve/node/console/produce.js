@@ -89,11 +89,7 @@ export const produceRecord = ({ topic, partition = "" }) => ({
       ),
     area("Headers, one NAME=VALUE on each line", { name: "headers", rows: 2 }),
     columns(
-      field("Partition", {
-        name: "partition",
-        placeholder: "by key",
-        defaultValue: /^\d+$/.test(partition) ? partition : "",
-      }),
+      field("Partition", { name: "partition", placeholder: "by key" }),
       field("Timestamp (UTC)", { name: "timestamp", placeholder: "now" }),
     ),
   ],
@@ -108,7 +104,9 @@ export const produceRecord = ({ topic, partition = "" }) => ({
       timestampMs: typed.timestamp.trim() ? parseTime(typed.timestamp) : undefined,
     };
     sendable("encoded record", record, "Use varve produce.");
-    const wanted = typed.partition.trim() ? parseWhole("partition", typed.partition) : undefined;
+    // The partition that the page shows is no reason to separate a key from its other records.
+    const chosen = typed.partition.trim() || (!typed.key && /^\d+$/.test(partition) ? partition : "");
+    const wanted = chosen ? parseWhole("partition", chosen) : undefined;
     const stored = await change("Append", { topic, partition: wanted, records: [record] });
     dispatchEvent(new Event("produced"));
     const position = { topic, partition: stored.partition, from: "offset", at: stored.baseOffset };

@@ -132,10 +132,13 @@ export class Search {
     }
   }
 
-  /** As `Reader.read`, but reports a corrupt batch and continues after it. */
+  /** As `Reader.read`, but keeps to the time of the search, and continues after a corrupt batch. */
   async read(partition, start, end, signal) {
     try {
-      return await this.reader.read(partition, start, end, signal);
+      const read = await this.reader.read(partition, start, end, signal);
+      // Timestamps need not be in order, so older records can follow the first match.
+      const { timestampMs = -Infinity } = this.position;
+      return { ...read, records: read.records.filter((record) => record.timestampMs >= timestampMs) };
     } catch (error) {
       const batchEnd = Number(error.metadata?.batchEndOffset ?? 0);
       if (batchEnd <= start || this.errors.length >= this.pageSize) throw error;

@@ -45,10 +45,13 @@ public record BatchCheck(Kind kind, String detail) {
     /** A record's length, attributes, two deltas, key length, value length and header count take a byte each. */
     private static final int RECORD_BYTES_MIN = 7;
 
-    /** The most that a reader holds of one batch at a time. It is enough for more than 9 million records. */
-    private static final long READABLE_BYTES = 64 << 20;
+    /** The most that a reader holds of one decompressed batch at a time, and so the most that a producer's batch may expand to. */
+    public static final int READABLE_BYTES = 64 << 20;
 
-    /** Above {@link #READABLE_BYTES}, a batch may declare 18 records for each of its bytes. The formats alone would allow billions in 1 MiB. */
+    /** The most records that a queue keeps track of in one batch, and so the most that a producer's batch may have. */
+    public static final int READABLE_RECORDS = 1 << 20;
+
+    /** Links and release 0.6.0 store batches above {@link #READABLE_BYTES}. Readers take those in parts, up to this ratio. */
     private static final long LARGE_RATIO_MAX = 128;
 
     public boolean isValid() {
@@ -137,23 +140,28 @@ public record BatchCheck(Kind kind, String detail) {
                     "the batch declares " + count + " records, but its " + sizeBytes + " bytes can hold at most "
                             + countMax);
         }
+        if (count > READABLE_RECORDS) {
+            return failed(
+                    Kind.BAD_COUNT,
+                    "the batch has " + count + " records, but the limit is " + READABLE_RECORDS
+                            + "; send smaller batches");
+        }
         return checkProducer(b, at);
     }
 
     /** Returns the most that a producer's records can occupy when they are decompressed. Each factor is the highest ratio of its format. */
     private static long recordBytesMax(@Nullable BatchCodec codec, long storedBytes) {
-        long possible = switch (Objects.requireNonNull(codec)) {
+        return switch (Objects.requireNonNull(codec)) {
             case NONE -> storedBytes;
             case SNAPPY -> storedBytes * 22; // 3 bytes copy 64.
             case LZ4 -> storedBytes * 255; // Each further byte lengthens a match by 255.
             case GZIP -> storedBytes * 1_032; // 2 bits copy 258 bytes.
             case ZSTD -> storedBytes * 32_768; // 4 bytes fill a block of 128 KiB.
         };
-        return Math.min(possible, expandedBytesMax(storedBytes));
     }
 
-    /** Returns how many bytes a producer's compressed records may expand to. */
-    public static long expandedBytesMax(long storedBytes) {
+    /** Returns how many bytes the compressed records of a stored batch may expand to. */
+    static long expandedBytesMax(long storedBytes) {
         return Math.max(READABLE_BYTES, storedBytes * LARGE_RATIO_MAX);
     }
 

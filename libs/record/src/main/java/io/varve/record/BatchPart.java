@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Consecutive records of a batch, without compression. A leader accepts batches that expand to more than a reader may hold
- * ({@link BatchCheck#expandedBytesMax}), so those have several parts. Every other batch is one part. <i>Immutable.</i>
+ * Consecutive records of a batch, without compression. A stored batch can expand to more than a reader may hold
+ * ({@link BatchCheck#expandedBytesMax}), and then has several parts. Every other batch is one part. <i>Immutable.</i>
  */
 public final class BatchPart {
     private final ByteBuffer batch;
@@ -32,7 +32,7 @@ public final class BatchPart {
      * Returns the whole batch if its records fit into {@code maxBytes}, and otherwise as many as fit from an offset on. Each call decompresses
      * from the start of the batch.
      *
-     * @throws InvalidBatchException if the batch is malformed, or TOO_LARGE if a leader would have refused its expansion
+     * @throws InvalidBatchException if the batch is malformed, or TOO_LARGE if it expands too far even for parts
      * @throws CodecMissingException if this process cannot use the codec
      */
     public static BatchPart of(ByteBuffer batch, int at, long fromOffset, int maxBytes) {

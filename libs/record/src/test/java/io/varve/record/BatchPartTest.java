@@ -70,7 +70,7 @@ class BatchPartTest {
     }
 
     @Test
-    void shouldReadABatchThatALeaderAcceptsAbove64Mib() {
+    void shouldReadAStoredBatchAbove64Mib() {
         ByteBuffer batch = ExpandingBatch.bytes();
         RecordCheck.check(batch, true, BatchTimes.DECOMPRESSED_BYTES_MAX, BatchCheck.expandedBytesMax(batch.limit()));
 

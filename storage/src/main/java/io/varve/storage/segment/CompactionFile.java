@@ -23,6 +23,8 @@ final class CompactionFile {
     private static final Logger LOG = LoggerFactory.getLogger(CompactionFile.class);
     private static final long MAGIC = 0x5652_5643_4f4d_5031L; // VRVCOMP1
 
+    final TombstoneSearch tombstones = new TombstoneSearch();
+
     private final LogState state;
     private volatile CompactionMark mark = CompactionMark.NONE; // volatile: written under this, read by any thread
 

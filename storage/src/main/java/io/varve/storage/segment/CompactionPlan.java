@@ -5,6 +5,7 @@ import io.varve.loop.Ages;
 import io.varve.storage.CompactionRequest;
 import io.varve.storage.CompactionSettings;
 import io.varve.storage.LogException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -24,8 +25,12 @@ import org.slf4j.LoggerFactory;
 record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil, long dirtyBytes) {
     private static final Logger LOG = LoggerFactory.getLogger(CompactionPlan.class);
 
-    /** If a compaction lag is configured, establishes the age of the oldest segment that an earlier release has indexed. Blocks on files; one segment for each check bounds the reading. */
+    /** A tombstone in a sealed segment makes a pass due this long after the previous one, which also limits how often it causes a pass. */
+    private static final long TOMBSTONE_WAIT_MILLIS = Duration.ofDays(1).toMillis();
+
+    /** Continues the search for tombstones. If a compaction lag is configured, establishes the age of the oldest segment that an earlier release has indexed. Blocks on files; one segment for each check bounds the reading. */
     static void verifyTimes(LogState state, ColdReads reads) {
+        state.compaction.tombstones.step(state);
         CompactionSettings settings = state.settings().compaction();
         boolean hasLag = settings.minLagMillis() > 0 || settings.maxLagMillis() < Long.MAX_VALUE;
         if (!settings.enabled() || !hasLag || !state.health.isUsable()) {
@@ -92,6 +97,7 @@ record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil, l
         }
         double minDirtyRatio = isDiskFull ? 0 : settings.minDirtyRatio(); // H16
         boolean dirtyEnough = dirtyBytes > 0 && dirtyBytes >= minDirtyRatio * ((double) cleanBytes + dirtyBytes);
+        overdue |= hasWaitingTombstone(state, dirtyEnough ? List.of() : clean, ages);
         long until = clean.isEmpty() ? 0 : clean.get(clean.size() - 1).endOffset();
         long now = ages.nowFor(settings.deleteRetentionMillis()); // K7
         boolean hasExpired =
@@ -102,5 +108,17 @@ record CompactionPlan(List<Segment> segments, long dirtyFrom, long dirtyUntil, l
         long start = Math.max(clean.get(0).baseOffset(), state.offsets.start());
         long from = Math.min(Math.max(mark.compactedTo(), start), until);
         return Optional.of(new CompactionPlan(List.copyOf(clean), from, until, dirtyBytes));
+    }
+
+    /** It ignores the timestamps of records, which producers choose. A clock that was set back does not postpone the pass. */
+    private static boolean hasWaitingTombstone(LogState state, List<Segment> segments, Ages ages) {
+        CompactionMark mark = state.compaction.mark();
+        long passMillis = mark.passes().isEmpty()
+                ? 0
+                : mark.passes().get(mark.passes().size() - 1).atMillis();
+        boolean hasWaited = ages.isKnown() && Math.abs(ages.nowMillis() - passMillis) >= TOMBSTONE_WAIT_MILLIS;
+        return state.compaction.tombstones.isInAny(segments.stream()
+                .filter(segment -> hasWaited && segment.endOffset() > mark.compactedTo())
+                .toList());
     }
 }

@@ -2,6 +2,7 @@
 package io.varve.storage.segment;
 
 import io.varve.loop.Ages;
+import io.varve.record.BatchCheck;
 import io.varve.storage.CompactionPass;
 import io.varve.storage.CompactionReport;
 import io.varve.storage.CompactionRequest;
@@ -31,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * <p><i>Confined to one thread at a time.</i>
  */
 final class LogCompaction implements CompactionPass {
-    static final int MAX_DECOMPRESSED_BYTES = 64 << 20;
+    static final int MAX_DECOMPRESSED_BYTES = BatchCheck.READABLE_BYTES;
 
     private static final Logger LOG = LoggerFactory.getLogger(LogCompaction.class);
 

@@ -3,6 +3,8 @@ package io.varve.storage.segment;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.varve.record.BatchCheck;
+import io.varve.record.BatchHeader;
 import io.varve.record.BatchReader;
 import io.varve.record.InvalidBatchException;
 import io.varve.record.LogRecord;
@@ -17,13 +19,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the first record at or after a timestamp. Timestamps need not be in order: a segment or a part of one is skipped only if all its
- * records are older.
+ * records are older. A transaction marker has the time of its commit, which says nothing about the records, so it is never the result.
  *
  * <p><i>Thread-safe.</i>
  */
 final class TimeLookup {
     /** If a batch decompresses to more than this, the lookup returns the batch's first offset. */
-    private static final int MAX_DECOMPRESSED_BYTES = 64 << 20;
+    private static final int MAX_DECOMPRESSED_BYTES = BatchCheck.READABLE_BYTES;
 
     private final LogState state;
     private final ColdReads reads;
@@ -67,7 +69,7 @@ final class TimeLookup {
         HeaderWalk walk = reads.finder().find(segment, file, from);
         while (walk.offset() < end && walk.next()) {
             long newest = walk.newestTimestamp();
-            if (newest >= timestamp) {
+            if (newest >= timestamp && !BatchHeader.isControl(walk.header(), walk.at())) {
                 TimestampOffset found = findInBatch(walk, newest, timestamp, start, end);
                 if (found != null) {
                     return found;
@@ -89,8 +91,7 @@ final class TimeLookup {
             ByteBuffer bytes = batch.nioBuffer();
             int epoch = walk.leaderEpoch();
             try {
-                // As in Kafka, a marker can be the result. Otherwise the log's newest timestamp could have no offset.
-                BatchReader records = BatchReader.withControl(bytes, MAX_DECOMPRESSED_BYTES);
+                BatchReader records = BatchReader.of(bytes, MAX_DECOMPRESSED_BYTES);
                 while (records.hasNext()) {
                     LogRecord record = records.next();
                     if (record.offset() >= end) {

@@ -125,8 +125,17 @@ public final class GrpcAdmin implements Admin, AdminMessages.Provider {
 
     @Override
     public CompletableFuture<Void> createPartitions(String topic, int total) {
+        return createPartitions(topic, total, false);
+    }
+
+    @Override
+    public CompletableFuture<Void> forceCreatePartitions(String topic, int total) {
+        return createPartitions(topic, total, true);
+    }
+
+    private CompletableFuture<Void> createPartitions(String topic, int total, boolean force) {
         CreatePartitionsRequest.Builder request = CreatePartitionsRequest.newBuilder();
-        request.addTopicsBuilder().setName(topic).setPartitions(total);
+        request.addTopicsBuilder().setName(topic).setPartitions(total).setForce(force);
         return messages.call(getCreatePartitionsMethod(), request.build(), answer -> {
             CreatePartitionsResult result = Answers.sized(answer.getResultsList(), 1, "CreatePartitions")
                     .get(0);

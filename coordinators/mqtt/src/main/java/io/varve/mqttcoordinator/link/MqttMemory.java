@@ -4,6 +4,7 @@ package io.varve.mqttcoordinator.link;
 import io.varve.coordinator.core.CoordinatorMemory;
 import io.varve.memory.StateMemory;
 import io.varve.memory.StateShare;
+import io.varve.record.BatchCheck;
 
 /**
  * The heap of one node's cores (M11). State is charged to the node's pool. The two caches and the messages that wait for an append are not: they
@@ -16,7 +17,7 @@ public final class MqttMemory {
     /** Every node holds this much of a decompressed batch at a time. */
     public static final int EXPANDED_BYTES_MIN = 16 << 20;
 
-    private static final int EXPANDED_BYTES_MAX = 64 << 20;
+    private static final int EXPANDED_BYTES_MAX = BatchCheck.READABLE_BYTES;
     private static final long APPEND_BYTES_MIN = 8 << 20;
 
     private final StateMemory pool;

@@ -24,10 +24,10 @@ public final class BatchScanner {
     public static final String DELIVER_AT_HEADER = "varve.deliver.at";
 
     /** A scan holds this much of a batch at a time, so a batch with a larger record is unreadable. */
-    public static final int MAX_DECOMPRESSED_BYTES = 64 << 20;
+    public static final int MAX_DECOMPRESSED_BYTES = BatchCheck.READABLE_BYTES;
 
     /** A batch with more records is unreadable. This bounds the result of a scan at 20 MiB. */
-    static final int MAX_RECORDS = 1 << 20;
+    static final int MAX_RECORDS = BatchCheck.READABLE_RECORDS;
 
     private static final byte[] DELIVER_AT = DELIVER_AT_HEADER.getBytes(StandardCharsets.UTF_8);
     private static final long GOLDEN_RATIO = 0x9e3779b97f4a7c15L;

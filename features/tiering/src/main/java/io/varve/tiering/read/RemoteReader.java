@@ -8,6 +8,7 @@ import io.varve.proto.tiering.v1.Footer;
 import io.varve.proto.tiering.v1.FooterBlock;
 import io.varve.proto.tiering.v1.Manifest;
 import io.varve.proto.tiering.v1.ObjectEntry;
+import io.varve.record.BatchCheck;
 import io.varve.record.BatchHeader;
 import io.varve.record.BatchReader;
 import io.varve.record.BatchTimes;
@@ -43,7 +44,7 @@ public final class RemoteReader implements AutoCloseable {
 
     private static final int MANIFEST_RESERVED_BYTES = 64 << 10;
     /** As in the local log, a lookup returns the first offset of a batch that decompresses to more. */
-    private static final int DECOMPRESSED_BYTES_MAX = 64 << 20;
+    private static final int DECOMPRESSED_BYTES_MAX = BatchCheck.READABLE_BYTES;
 
     private static final long ANY_TIME = Long.MIN_VALUE;
 
@@ -158,7 +159,7 @@ public final class RemoteReader implements AutoCloseable {
                 .thenApply(found -> new Searched(found, place.block.getEndOffset()));
     }
 
-    /** Gives the same answers as the local log, in which a marker can be the result (I54). */
+    /** Gives the same answers as the local log, in which a marker is never the result (I54). */
     private static Optional<TimestampOffset> search(ByteBuffer batches, long timestamp, long from, long end) {
         for (int at = 0; at < batches.limit(); at += BatchHeader.sizeInBytes(batches, at)) {
             long first = Math.max(from, BatchHeader.baseOffset(batches, at));
@@ -166,13 +167,13 @@ public final class RemoteReader implements AutoCloseable {
                 continue;
             }
             long newest = BatchTimes.newestOfStored(batches, at);
-            if (newest < timestamp) {
+            if (newest < timestamp || BatchHeader.isControl(batches, at)) {
                 continue;
             }
             int epoch = BatchHeader.partitionLeaderEpoch(batches, at);
             try {
                 ByteBuffer batch = batches.slice(at, BatchHeader.sizeInBytes(batches, at));
-                BatchReader records = BatchReader.withControl(batch, DECOMPRESSED_BYTES_MAX);
+                BatchReader records = BatchReader.of(batch, DECOMPRESSED_BYTES_MAX);
                 while (records.hasNext()) {
                     LogRecord record = records.next();
                     if (record.offset() >= from && record.offset() < end && record.timestampMs() >= timestamp) {

@@ -11,6 +11,7 @@ import io.varve.proto.tiering.v1.ObjectEntry;
 import io.varve.record.BatchCopy;
 import io.varve.record.BatchHeader;
 import io.varve.record.FaultyBatch;
+import io.varve.record.TransactionMarker;
 import io.varve.replication.RemoteLog.Block;
 import io.varve.storage.AbortedRange;
 import io.varve.storage.TimestampOffset;
@@ -86,6 +87,25 @@ class RemoteReaderTest {
         }
         manifest.addAllEntries(entries.subList(at, entries.size()));
         commit();
+    }
+
+    @Test
+    void shouldNotFindAMarkerByItsTimestamp() {
+        ByteBuffer marker = new TransactionMarker(7, (short) 0, true, 1).encode(200);
+        BatchHeader.assign(marker, 0, 1, 1);
+        DataObjectWriter writer = new DataObjectWriter(0, BLOCK_BYTES);
+        writer.add(batch(0, 10, 100), List.of());
+        writer.add(Unpooled.wrappedBuffer(marker), List.of());
+        writer.add(batch(2, 10, 300), List.of());
+        upload(writer);
+        commit();
+
+        assertThat(reader.offsetForTimestamp(PREFIX, 150, 0, 3)
+                        .join()
+                        .orElseThrow()
+                        .offset())
+                .isEqualTo(2);
+        assertThat(reader.offsetForTimestamp(PREFIX, 150, 0, 2).join()).isEmpty();
     }
 
     private void commit() {
