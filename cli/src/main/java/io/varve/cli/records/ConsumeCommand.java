@@ -53,7 +53,7 @@ import picocli.CommandLine.Parameters;
             "  beginning, end          the log start offset, the last stable offset",
             "                          (with read_uncommitted, the high watermark)",
             "  42                      an offset",
-            "  @2026-01-31T12:00:00Z   the first record at or after this time",
+            "  @2026-01-31T12:00:00Z   a timestamp; records on its other side are omitted",
             "  @2026-01-31             the same for midnight UTC",
             "  @1767225600000          the same for milliseconds since 1970",
             "  @-1h                    the same for one hour ago",
@@ -290,9 +290,12 @@ public final class ConsumeCommand extends ClientCommand {
                         .map(OptionSpec::longestName)
                         .toList(),
                 format);
-        if (!resumed.isEmpty() && (from != null || tail != null || group != null || !partitions.isEmpty())) {
+        boolean startsAtOffset = from != null
+                && (from.matches("\\d+")
+                        || Position.parseTime(from, Instant.now()).isEmpty());
+        if (!resumed.isEmpty() && (startsAtOffset || tail != null || group != null || !partitions.isEmpty())) {
             throw CommandFailure.usage(
-                    "--from, --tail, --partitions and --group cannot be combined with --resume",
+                    "--from without a time, --tail, --partitions and --group cannot be combined with --resume",
                     "omit those options, or omit --resume");
         }
         if (skipsDeleted && group == null) {

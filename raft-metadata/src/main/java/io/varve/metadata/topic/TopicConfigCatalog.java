@@ -125,6 +125,7 @@ public final class TopicConfigCatalog {
                                 + " compacted topic also refuses records without a key, as Kafka does. With 'none', only the"
                                 + " batch's header and checksum are checked, which saves CPU time but lets a faulty producer"
                                 + " block consumers. Kafka has no such config."));
+        add(levels, FeatureRange.SAFE_DEFAULTS, PartitionIncrease.KEY);
         return Collections.unmodifiableNavigableMap(levels);
     }
 
@@ -245,7 +246,8 @@ public final class TopicConfigCatalog {
                         Long.MAX_VALUE,
                         Long.MAX_VALUE,
                         "The age at which a segment is compacted even if min.cleanable.dirty.ratio has not been"
-                                + " reached. The active segment of a compacted topic is also rolled at this age."),
+                                + " reached. The active segment of a compacted topic is also rolled at this age. Without"
+                                + " it, a segment with a tombstone is still compacted within a day after it was rolled."),
                 new TopicConfigKey(
                         MIN_CLEANABLE_DIRTY_RATIO,
                         new Ratio(),
