@@ -107,6 +107,7 @@ class Machines(VarveCluster):
     def settings(self, node: int) -> dict[str, object]:
         settings = super().settings(node)
         settings["storage.directories"] = [str(self.disk(node, "data") / "data")]
+        settings["security"] = "open"
         settings["peer.advertised"] = self.address(node, "peer")
         if "sites" in self.needs:
             settings["node.rack"] = f"site-{self.site(node)}"

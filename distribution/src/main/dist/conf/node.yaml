@@ -9,8 +9,8 @@ node.id: 1
 storage.directories: [/var/lib/varve]
 
 # To accept clients from other machines, set bind to the address to listen on, and advertised to the address that clients
-# connect to. Without `security: on` (see below), any client that can reach the port has full access, so expose it only
-# to networks that you trust. A listener with `tls: on` needs tls.crt and tls.key in tls.directory; varve cert creates them.
+# connect to. The node then needs `security: on` (see below), or `security: open`, with which any client that can reach
+# the port has full access. A listener with `tls: on` needs tls.crt and tls.key in tls.directory; varve cert creates them.
 #listeners:
 #  - name: public
 #    bind: 0.0.0.0:7171

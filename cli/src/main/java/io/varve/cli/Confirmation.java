@@ -13,6 +13,11 @@ public final class Confirmation {
             description = "Do not ask for confirmation. Required when the command does not run in a terminal.")
     private boolean yes;
 
+    /** Returns whether {@code -y} is set. */
+    public boolean isPreset() {
+        return yes;
+    }
+
     /** Returns whether {@code -y} is set or the user confirms the plan. Throws a usage error if it would have to ask without a terminal. */
     public boolean given(Console console, String plan) throws IOException {
         if (yes) {

@@ -276,6 +276,25 @@ class MirrorCommandsTest {
     }
 
     @Test
+    void shouldShortenTheRetentionOfMirrorsOnlyWhenConfirmed() {
+        var link = MirrorDescription.newBuilder().setName("old");
+        link.addTopicsBuilder().setName("orders");
+        var topics = DescribeTopicsResponse.newBuilder();
+        topics.addTopicsBuilder()
+                .setName("orders")
+                .addPartitionsBuilder()
+                .setStatus("ok")
+                .setHighWatermark(10)
+                .setSizeBytes(10_240);
+        node.respond(described(link), topics);
+
+        CommandRun run = varve("mirror", "alter", "old", "-c", "retention.bytes=1KiB");
+
+        assertThat(run.err()).contains("about 9 of the 10 records of topic orders", "add -y");
+        assertThat(node.requests).noneMatch(AlterMirrorRequest.class::isInstance);
+    }
+
+    @Test
     void shouldDemoteOnlyWhenConfirmed() {
         node.respond(DemoteTopicsResponse.newBuilder().addTopics("orders"));
 

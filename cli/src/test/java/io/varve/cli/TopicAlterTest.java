@@ -95,12 +95,12 @@ class TopicAlterTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             retention.ms          | 604800000 | 30        | 1100 | warning: .* about 1,000 of the 1,000 records of topic t, .* for 30ms
-            retention.ms          | -1        | 604800000 | 600  | note: .* about 500 of the 1,000 records .* for 7d
+            retention.ms          | -1        | 604800000 | 600  | warning: .* about 500 of the 1,000 records .* for 7d
             retention.ms          | -1        | 604800000 | 100  | note: .* none of the 1,000 records .*
             retention.bytes       | -1        | 1000      | -1   | warning: .* about 900 of .*
             cleanup.policy        | compact   | delete    | 700  | warning: .* about 600 of .*
             cleanup.policy        | delete    | compact   | -1   | warning: compaction .* the 1,000 records .*
-            remote.retention.hold | true      | false     | 400  | note: .* about 300 of .*
+            remote.retention.hold | true      | false     | 400  | warning: .* about 300 of .*
             remote.storage.enable | true      | false     | -1   | warning: .* about 800 of .*
             retention.ms          | 30        | 604800000 | -1   | ''
             """)
@@ -116,40 +116,51 @@ class TopicAlterTest {
 
     @ParameterizedTest
     @CsvSource({
-        "012, n, 601, topic alter t --set retention.ms=30,         true,  false",
-        "012, y, 601, topic alter t --set retention.ms=30,         true,  true",
-        "012, n, 601, topic alter t --unset retention.ms,          true,  false",
-        "012, n, 601, config set topic t retention.ms=30,          true,  false",
-        "012, n, 600, topic alter t --set retention.ms=30,         false, true",
-        "012, n, 601, topic alter t --set retention.ms=30 -y,      false, true",
-        "012, n, 601, topic alter t --set retention.ms=30 -o json, false, true",
-        "'',  n, 601, topic alter t --set retention.ms=30,         false, true"
+        "012, n, 101, topic alter t --set retention.ms=30ms,         0, true,  false",
+        "012, y, 101, topic alter t --set retention.ms=30ms,         0, true,  true",
+        "012, n, 101, topic alter t --unset retention.ms,            0, true,  false",
+        "012, n, 101, topic alter t --set retention.ms=30ms -o json, 0, true,  false",
+        "'',  n, 101, topic alter t --set retention.ms=30ms,         2, false, false",
+        "'',  n, 101, config set topic t retention.ms=30ms,          2, false, false",
+        "'',  n, 101, config unset topic t retention.ms,             2, false, false",
+        "'',  n, 100, topic alter t --set retention.ms=30ms,         0, false, true",
+        "'',  n, 100, topic alter t --set retention.ms=30,           2, false, false",
+        "'',  n, 601, topic alter t --set retention.ms=30 -y,        0, false, true"
     })
-    void shouldAskOnlyOnATerminalAndAboveHalf(
-            String terminals, String typed, long kept, String command, boolean asks, boolean applies) {
+    void shouldDeleteRecordsOnlyWhenConfirmed(
+            String terminals, String typed, long kept, String command, int exitCode, boolean asks, boolean applies) {
         script(changed("retention.ms", WEEK, "30"), kept);
 
         CommandRun run = run(terminals, typed, command);
 
-        assertThat(run.exitCode()).isZero();
-        assertThat(run.err()).contains("permanently deletes");
+        assertThat(run.exitCode()).isEqualTo(exitCode);
+        assertThat(run.err()).contains("deletes");
         assertThat(run.out()).doesNotContain("deletes");
         assertThat(run.err().contains("Continue?")).isEqualTo(asks);
         assertThat(isApplied()).isEqualTo(applies);
     }
 
     @Test
-    void shouldNotFailAScriptThatMayNotDescribeTheTopic() {
+    void shouldNeedConfirmationIfItMayNotDescribeTheTopic() {
         var change = changed("retention.ms", WEEK, "30");
         var denied = io.varve.proto.v1.Error.newBuilder()
                 .setReason(ErrorReason.ERROR_REASON_TOPIC_AUTHORIZATION_FAILED)
                 .setMessage("ops may not describe t");
         node.respond(change, denied, change);
 
-        CommandRun run = run("", "", "topic alter t --set retention.ms=30");
+        CommandRun run = run("", "", "topic alter t --set retention.ms=1h");
 
-        assertThat(run.err()).contains("could not be counted", "ops may not describe t");
-        assertThat(run.exitCode()).isZero();
-        assertThat(isApplied()).isTrue();
+        assertThat(run.err()).contains("could not be counted", "ops may not describe t", "add -y");
+        assertThat(isApplied()).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"topic create t -c retention.ms=2", "config set cluster topic.default.retention.ms=2"})
+    void shouldRefuseAShortRetentionWithoutAUnit(String command) {
+        CommandRun run = run("", "", command);
+
+        assertThat(run.exitCode()).isEqualTo(2);
+        assertThat(run.err()).contains("retention.ms=2d", "2ms");
+        assertThat(node.requests).isEmpty();
     }
 }

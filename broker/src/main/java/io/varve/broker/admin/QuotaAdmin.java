@@ -46,17 +46,15 @@ public final class QuotaAdmin {
     ListQuotasResponse list(Caller caller, ListQuotasRequest request) {
         var response = ListQuotasResponse.newBuilder();
         all(caller).forEach((entity, values) -> {
-            if (request.getIncludeClientIds() || entity.clientId().isEmpty()) {
-                response.addQuotasBuilder()
-                        .setPrincipal(entity.principal())
-                        .setClientId(entity.clientId())
-                        .setProduceBytesPerSecond(
-                                values.getOrDefault(QuotaType.PRODUCE, 0.0).longValue())
-                        .setConsumeBytesPerSecond(
-                                values.getOrDefault(QuotaType.CONSUME, 0.0).longValue())
-                        .setRequestPercentage(values.getOrDefault(QuotaType.REQUEST, 0.0))
-                        .setControllerMutationRate(values.getOrDefault(QuotaType.MUTATION, 0.0));
-            }
+            response.addQuotasBuilder()
+                    .setPrincipal(entity.principal())
+                    .setClientId(entity.clientId())
+                    .setProduceBytesPerSecond(
+                            values.getOrDefault(QuotaType.PRODUCE, 0.0).longValue())
+                    .setConsumeBytesPerSecond(
+                            values.getOrDefault(QuotaType.CONSUME, 0.0).longValue())
+                    .setRequestPercentage(values.getOrDefault(QuotaType.REQUEST, 0.0))
+                    .setControllerMutationRate(values.getOrDefault(QuotaType.MUTATION, 0.0));
         });
         return response.build();
     }

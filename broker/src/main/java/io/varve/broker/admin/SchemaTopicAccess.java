@@ -2,6 +2,7 @@
 package io.varve.broker.admin;
 
 import io.varve.broker.error.Refusals;
+import io.varve.broker.schema.RegistryTopic;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
@@ -15,7 +16,7 @@ import io.varve.proto.v1.Resource;
 import java.util.Map;
 import java.util.Optional;
 
-/** R1: who may choose or delete the schema registry's topic. Each refusal is empty if the caller may. */
+/** R1: who may choose or release the schema registry's topic. Each refusal is empty if the caller may. */
 final class SchemaTopicAccess {
     private SchemaTopicAccess() {}
 
@@ -28,7 +29,8 @@ final class SchemaTopicAccess {
     static Optional<Error> deletionRefusal(Caller caller, MetadataImage image, String name) {
         return image.topic(name)
                 .filter(topic -> SchemaConfigs.isRegistry(topic.configs()))
-                .flatMap(topic -> refusal(caller, name, SchemaConfigs.NONE));
+                .flatMap(topic ->
+                        refusal(caller, name, SchemaConfigs.NONE).or(() -> RegistryTopic.removalRefusal(topic)));
     }
 
     /**

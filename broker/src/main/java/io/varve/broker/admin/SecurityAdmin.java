@@ -92,7 +92,8 @@ public final class SecurityAdmin {
         return TokenText.whoAmI(caller, access.rules().roles())
                 .setPrincipal(caller.principal())
                 .setSuperUser(image().isSuper(caller.principal()))
-                .setMode(SecurityProtos.mode(image().mode()))
+                .setMode(SecurityProtos.mode(access.mode(caller)))
+                .addAllExemptListeners(access.exemptListeners())
                 .build();
     }
 
@@ -164,12 +165,8 @@ public final class SecurityAdmin {
 
     public ListRulesResponse listRules(Caller caller, ListRulesRequest request) {
         return ListRulesResponse.newBuilder()
-                .addAllRules(acls(caller).stream()
-                        .filter(acl -> request.getIncludeMqtt() || !acl.isForMqtt())
-                        .filter(acl -> request.getIncludeSubjects() || !acl.isForSubject())
-                        .map(SecurityProtos::rule)
-                        .toList())
-                .setMode(SecurityProtos.mode(image().mode()))
+                .addAllRules(acls(caller).stream().map(SecurityProtos::rule).toList())
+                .setMode(SecurityProtos.mode(access.mode()))
                 .build();
     }
 
@@ -231,10 +228,10 @@ public final class SecurityAdmin {
                 .build();
         return context.nodes()
                 .ofLiveNodes(context.image().get(), ReadRefusalsRequest.getDefaultInstance(), own)
-                .thenApply(byNode -> merge(byNode, request));
+                .thenApply(SecurityAdmin::merge);
     }
 
-    private static ListRefusalsResponse merge(Map<Integer, ReadRefusalsResponse> byNode, ListRefusalsRequest request) {
+    private static ListRefusalsResponse merge(Map<Integer, ReadRefusalsResponse> byNode) {
         Map<Refusal, Refusal> merged = new LinkedHashMap<>();
         for (ReadRefusalsResponse response : byNode.values()) {
             for (Refusal one : response.getRefusalsList()) {
@@ -255,8 +252,6 @@ public final class SecurityAdmin {
             }
         }
         var latestFirst = merged.values().stream()
-                .filter(one -> request.getIncludeSubjects() || one.getResource() != Resource.RESOURCE_SUBJECT)
-                .filter(one -> request.getIncludeMqtt() || one.getResource() != Resource.RESOURCE_MQTT_TOPIC)
                 .sorted(Comparator.comparingLong(Refusal::getLastMs).reversed());
         return ListRefusalsResponse.newBuilder()
                 .addAllRefusals(latestFirst.toList())

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 public final class NodeProblems {
 
     public static final String NO_ACLS =
-            "security is on, but ACLs are not enforced, so every authenticated client has full access";
+            "security is on, but ACLs are not enforced on every listener, so clients can have full access";
 
     public static final String HANGING_TRANSACTION = "HANGING_TRANSACTION";
 

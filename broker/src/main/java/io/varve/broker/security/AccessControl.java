@@ -13,6 +13,7 @@ import io.varve.proto.AclWords;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -35,6 +36,7 @@ public final class AccessControl {
 
     private final Supplier<MetadataImage> image;
     private final AccessMode firstMode;
+    private final List<String> openListeners;
     private final AuditLog audit;
     private final LoopClock clock;
     private final OpenCalls calls;
@@ -43,8 +45,17 @@ public final class AccessControl {
     // Volatile: a thread that finds it outdated rebuilds it, and concurrent rebuilds are equal.
     private volatile AclIndex rules = new AclIndex(SecurityImage.EMPTY);
 
-    /** @param firstMode applies until the cluster has set a mode */
-    public AccessControl(Supplier<MetadataImage> image, AccessMode firstMode, AuditLog audit, LoopClock clock) {
+    /**
+     * @param firstMode applies until the cluster has set a mode
+     * @param openListeners until then, the ACLs are only observed for the clients of these listeners
+     */
+    public AccessControl(
+            Supplier<MetadataImage> image,
+            AccessMode firstMode,
+            List<String> openListeners,
+            AuditLog audit,
+            LoopClock clock) {
+        this.openListeners = List.copyOf(openListeners);
         this.clock = clock;
         this.image = image;
         this.firstMode = firstMode;
@@ -67,12 +78,37 @@ public final class AccessControl {
         return calls;
     }
 
+    /** Returns whether ACLs are enforced for every client. */
     public boolean isEnforcing() {
-        return mode(rules()) == AccessMode.ENFORCE;
+        return mode() == AccessMode.ENFORCE;
     }
 
-    private AccessMode mode(AclIndex now) {
-        return now.image().isDecided() ? now.image().mode() : firstMode;
+    /** Returns the most permissive mode that applies to any client of this node. */
+    public AccessMode mode() {
+        return mode(rules(), !openListeners.isEmpty());
+    }
+
+    /** Returns the mode that applies to this client. */
+    public AccessMode mode(Caller of) {
+        return mode(rules(), of);
+    }
+
+    /** A call that another node has forwarded names no listener, so its principal decides. */
+    private AccessMode mode(AclIndex now, Caller of) {
+        return mode(
+                now,
+                !openListeners.isEmpty()
+                        && (openListeners.contains(of.origin().listener())
+                                || of.principal().equals(ClientPrincipal.ANONYMOUS)));
+    }
+
+    private AccessMode mode(AclIndex now, boolean isExempt) {
+        return now.image().isDecided() ? now.image().mode() : isExempt ? AccessMode.OBSERVE : firstMode;
+    }
+
+    /** Returns the listeners whose clients have full access only because the cluster has no mode yet. */
+    public List<String> exemptListeners() {
+        return rules().image().isDecided() ? List.of() : openListeners;
     }
 
     public Quotas quotas() {
@@ -111,7 +147,7 @@ public final class AccessControl {
     /** Whether the request may proceed. A missing permission and every change are audited. */
     boolean passes(Caller by, Operation operation, Resource resource, String name) {
         AclIndex now = rules();
-        AccessMode mode = mode(now);
+        AccessMode mode = mode(now, by);
         boolean isAllowed = mode == AccessMode.OFF || isAllowed(now, by.who(), operation, resource, name);
         if (isAllowed && !CHANGES.contains(operation) && !CHANGING_CALLS.contains(by.call())) {
             return true;
@@ -129,15 +165,15 @@ public final class AccessControl {
     }
 
     /** Whether a list may include the resource. Only enforced ACLs filter it. */
-    boolean sees(ClientPrincipal who, Operation operation, Resource resource, String name) {
+    boolean sees(Caller by, Operation operation, Resource resource, String name) {
         AclIndex now = rules();
-        return mode(now) != AccessMode.ENFORCE || isAllowed(now, who, operation, resource, name);
+        return mode(now, by) != AccessMode.ENFORCE || isAllowed(now, by.who(), operation, resource, name);
     }
 
     /** As {@link #passes}, for an MQTT topic name or filter. */
     boolean passesMqtt(Caller by, Operation operation, String nameOrFilter, String clientId) {
         AclIndex now = rules();
-        AccessMode mode = mode(now);
+        AccessMode mode = mode(now, by);
         if (mode == AccessMode.OFF) {
             return true;
         }
@@ -150,10 +186,10 @@ public final class AccessControl {
     }
 
     /** As {@link #sees}, for an MQTT topic name or filter. */
-    boolean seesMqtt(ClientPrincipal who, Operation operation, String nameOrFilter, String clientId) {
+    boolean seesMqtt(Caller by, Operation operation, String nameOrFilter, String clientId) {
         AclIndex now = rules();
-        return mode(now) != AccessMode.ENFORCE
-                || now.decideMqtt(who, operation, nameOrFilter, clientId).isAllowed();
+        return mode(now, by) != AccessMode.ENFORCE
+                || now.decideMqtt(by.who(), operation, nameOrFilter, clientId).isAllowed();
     }
 
     /** What a request would come to if ACLs were enforced. */

@@ -7,6 +7,7 @@ import io.varve.broker.error.Refusals;
 import io.varve.broker.quota.QuotaTable;
 import io.varve.broker.quota.QuotaType;
 import io.varve.group.GroupClient;
+import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.access.ClientPrincipal;
 import io.varve.proto.AclWords;
 import io.varve.proto.v1.Error;
@@ -316,7 +317,9 @@ public final class Caller {
 
     /** While ACLs are enforced, refuses the action unless the client is a super user. */
     public void requireSuperUser(String action) {
-        if (control != null && control.isEnforcing() && !control.rules().image().isSuper(principal())) {
+        if (control != null
+                && control.mode(this) == AccessMode.ENFORCE
+                && !control.rules().image().isSuper(principal())) {
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_CLUSTER_AUTHORIZATION_FAILED,
                     TokenText.named(credential) + " may not " + action + ": only super users may",
@@ -344,7 +347,7 @@ public final class Caller {
 
     /** As {@link #may}, for filtering a list: nothing is audited. */
     public boolean sees(Operation operation, Resource resource, String name) {
-        return control == null || control.sees(who, operation, resource, name);
+        return control == null || control.sees(this, operation, resource, name);
     }
 
     /**
@@ -360,7 +363,7 @@ public final class Caller {
 
     /** As {@link #mayUseMqtt}, for filtering deliveries and lists: nothing is audited. */
     public boolean seesMqtt(Operation operation, String nameOrFilter, String mqttClientId) {
-        return control == null || control.seesMqtt(who, operation, nameOrFilter, mqttClientId);
+        return control == null || control.seesMqtt(this, operation, nameOrFilter, mqttClientId);
     }
 
     public boolean seesTopic(String name) {
@@ -387,6 +390,6 @@ public final class Caller {
     }
 
     private Error error(List<AccessRequest> needed) {
-        return Denials.of(Objects.requireNonNull(control), credential, who, needed);
+        return Denials.of(Objects.requireNonNull(control), credential, this, needed);
     }
 }

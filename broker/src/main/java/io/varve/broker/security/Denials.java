@@ -26,7 +26,8 @@ final class Denials {
     private Denials() {}
 
     /** @param needed begins with the permission that was refused; the client may have any of the others */
-    static Error of(AccessControl control, Credential credential, ClientPrincipal who, List<AccessRequest> needed) {
+    static Error of(AccessControl control, Credential credential, Caller caller, List<AccessRequest> needed) {
+        ClientPrincipal who = caller.who();
         Set<String> removals = new LinkedHashSet<>();
         Set<String> grants = new LinkedHashSet<>();
         AccessRequest refused = needed.get(0);
@@ -34,7 +35,7 @@ final class Denials {
         int chars = 0;
         for (int i = 0; i < needed.size() && chars < HINT_CHARS_MAX; i++) {
             AccessRequest one = needed.get(i);
-            if (i > 0 && control.sees(who, one.operation(), one.resource(), one.name())) {
+            if (i > 0 && control.sees(caller, one.operation(), one.resource(), one.name())) {
                 continue;
             }
             List<AclEntry> acls = control.rules().deciding(who, one.operation(), one.resource(), one.name());

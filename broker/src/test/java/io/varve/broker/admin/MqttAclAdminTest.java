@@ -33,7 +33,7 @@ class MqttAclAdminTest {
     private final Caller ann = node.security.user("ann");
 
     @Test
-    void shouldListAclsAndDenialsOfMqttTopicsOnlyOnRequest() {
+    void shouldListAclsAndDenialsOfMqttTopicsToo() {
         allowWrite("dev/%u/#");
         node.security.enforce();
 
@@ -41,13 +41,8 @@ class MqttAclAdminTest {
         assertThat(ann.mayUseMqtt(OPERATION_WRITE, "dev/bob/t", "c")).isFalse();
         assertThat(ann.seesMqtt(OPERATION_READ, "dev/ann/t", "c")).isFalse();
 
-        assertThat(denials(false)).isEmpty();
-        assertThat(denials(true)).extracting(Refusal::getName).containsExactly("dev/bob/t");
-        var request = ListRulesRequest.newBuilder();
-        assertThat(admin.listRules(Caller.cluster(), request.build()).getRulesList())
-                .isEmpty();
-        assertThat(admin.listRules(
-                                Caller.cluster(), request.setIncludeMqtt(true).build())
+        assertThat(denials()).extracting(Refusal::getName).containsExactly("dev/bob/t");
+        assertThat(admin.listRules(Caller.cluster(), ListRulesRequest.getDefaultInstance())
                         .getRulesList())
                 .hasSize(1);
     }
@@ -59,7 +54,7 @@ class MqttAclAdminTest {
 
         IntStream.range(0, 2000).forEach(device -> ann.mayUseMqtt(OPERATION_WRITE, "dev/" + device, "c"));
 
-        assertThat(denials(false)).extracting(Refusal::getName).containsExactly("orders");
+        assertThat(denials()).extracting(Refusal::getName).contains("orders");
     }
 
     @Test
@@ -113,8 +108,8 @@ class MqttAclAdminTest {
         admin.changeRules(Caller.cluster(), request.build()).join();
     }
 
-    private List<Refusal> denials(boolean includeMqtt) {
-        var request = ListRefusalsRequest.newBuilder().setIncludeMqtt(includeMqtt);
+    private List<Refusal> denials() {
+        var request = ListRefusalsRequest.newBuilder();
         return admin.listRefusals(Caller.cluster(), request.build()).join().getRefusalsList();
     }
 }

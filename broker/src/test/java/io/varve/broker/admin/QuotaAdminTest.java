@@ -48,8 +48,8 @@ class QuotaAdminTest {
                 .join();
     }
 
-    private List<Quota> list(boolean includeClientIds) {
-        var request = ListQuotasRequest.newBuilder().setIncludeClientIds(includeClientIds);
+    private List<Quota> list() {
+        var request = ListQuotasRequest.newBuilder();
         return admin.security().listQuotas(Caller.cluster(), request.build()).getQuotasList();
     }
 
@@ -72,7 +72,7 @@ class QuotaAdminTest {
 
         assertThatThrownBy(() -> set(ofAnn().setProduceBytesPerSecond(200).setRequestPercentage(5)))
                 .hasMessageContaining("needs level 9");
-        assertThat(list(true)).map(Quota::getProduceBytesPerSecond).containsExactly(100L);
+        assertThat(list()).map(Quota::getProduceBytesPerSecond).containsExactly(100L);
     }
 
     @Test
@@ -89,14 +89,13 @@ class QuotaAdminTest {
         set(ofAnn().setClientId("app").setConsumeBytesPerSecond(100));
         set(Quota.newBuilder().setClientId("app").setConsumeBytesPerSecond(100));
 
-        assertThat(list(false)).hasSize(1);
-        assertThat(list(true)).hasSize(3);
+        assertThat(list()).hasSize(3);
         admin.security()
                 .deleteUser(
                         Caller.cluster(),
                         DeleteUserRequest.newBuilder().setName("ann").build())
                 .join();
-        assertThat(list(true)).map(Quota::getPrincipal).containsExactly("");
+        assertThat(list()).map(Quota::getPrincipal).containsExactly("");
     }
 
     @Test

@@ -36,7 +36,7 @@ class SchemaAccessTest {
     private final Caller ann = node.security.user("ann");
 
     @Test
-    void shouldNeedAlterOnTheClusterToChooseOrDeleteTheTopic() {
+    void shouldDeleteTheTopicOnlyAfterAnAdministratorHasReleasedIt() {
         node.topics("other").security.enforce().allow("ann", Operation.OPERATION_ALL, Resource.RESOURCE_TOPIC, "*");
         assertThat(create(ann, "follow").getReason()).isEqualTo(DENIED);
         create(Caller.cluster(), "own");
@@ -45,7 +45,10 @@ class SchemaAccessTest {
         assertThat(delete("s", "other")).containsExactly(DENIED, ErrorReason.ERROR_REASON_UNSPECIFIED);
 
         node.security.allow("ann", Operation.OPERATION_ALTER, Resource.RESOURCE_CLUSTER, AclWords.CLUSTER);
+        assertThat(delete("s")).containsExactly(ErrorReason.ERROR_REASON_POLICY_VIOLATION);
         assertThat(set(ann, "follow").getMessage()).isEmpty();
+        assertThat(delete("s")).containsExactly(ErrorReason.ERROR_REASON_POLICY_VIOLATION);
+        assertThat(set(ann, "none").getMessage()).isEmpty();
         assertThat(delete("s")).containsExactly(ErrorReason.ERROR_REASON_UNSPECIFIED);
     }
 
@@ -67,18 +70,15 @@ class SchemaAccessTest {
                 .isTrue();
         assertThat(ann.may(OPERATION_READ, Resource.RESOURCE_SUBJECT, "a/c")).isFalse();
 
-        for (boolean include : List.of(false, true)) {
-            var acls = ListRulesRequest.newBuilder().setIncludeSubjects(include).build();
-            var denials =
-                    ListRefusalsRequest.newBuilder().setIncludeSubjects(include).build();
-            assertThat(admin.security().listRules(Caller.cluster(), acls).getRulesList())
-                    .hasSize(include ? 1 : 0);
-            assertThat(admin.security()
-                            .listRefusals(Caller.cluster(), denials)
-                            .join()
-                            .getRefusalsList())
-                    .hasSize(include ? 1 : 0);
-        }
+        assertThat(admin.security()
+                        .listRules(Caller.cluster(), ListRulesRequest.getDefaultInstance())
+                        .getRulesList())
+                .hasSize(1);
+        assertThat(admin.security()
+                        .listRefusals(Caller.cluster(), ListRefusalsRequest.getDefaultInstance())
+                        .join()
+                        .getRefusalsList())
+                .hasSize(1);
     }
 
     @Test

@@ -147,6 +147,21 @@ class SchemaWritesTest {
     }
 
     @Test
+    void shouldNotTrimATopicThatTheRegistryFollows() {
+        node.configure("schema.registry", "follow");
+        append(BatchCodec.NONE, value(1)).join();
+        var trim = DeleteRecordsRequest.newBuilder();
+        trim.addPartitionsBuilder().setTopic(TestDataPlane.NAME).setBeforeOffset(1);
+
+        var result = new RecordDeletions(node.plane)
+                .delete(trim.build(), Caller.DEFAULT_TIMEOUT)
+                .join()
+                .getResults(0);
+
+        assertThat(result.getError().getHint()).contains("--set schema.registry=none");
+    }
+
+    @Test
     void shouldLetOnlyTheRegistryChangeATopicThatItOwns() {
         node.configure("schema.registry", "follow");
         append(BatchCodec.NONE, value(1)).join();

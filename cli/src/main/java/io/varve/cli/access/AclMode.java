@@ -10,6 +10,7 @@ import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.proto.v1.AccessMode;
 import io.varve.proto.v1.SetAccessModeRequest;
+import io.varve.proto.v1.WhoAmIResponse;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -18,7 +19,7 @@ import picocli.CommandLine.Parameters;
         name = "mode",
         description = {
             "Show or change the ACL mode.",
-                    "The mode applies to all nodes at once, and only a super user can change it.",
+                    "The mode applies to all nodes at once, and only a super user can change it. A cluster with security: on enforces ACLs unless another mode was chosen.",
             "off: ACLs are not checked.",
                     "observe: every request is allowed, and varve acl denied lists those that ACLs would deny.",
             "enforce: a request is denied unless an ACL allows it.",
@@ -70,7 +71,12 @@ final class AclMode extends ClientCommand {
             var request = SetAccessModeRequest.newBuilder().setMode(AccessMode.valueOf("ACCESS_MODE_" + mode));
             calls.call(getSetAccessModeMethod(), request.build());
         }
-        println(describe(calls.call(getWhoAmIMethod()).getMode()));
+        WhoAmIResponse me = calls.call(getWhoAmIMethod());
+        println(
+                me.getExemptListenersCount() == 0
+                        ? describe(me.getMode())
+                        : "none chosen: ACLs are enforced, but only observed on the listeners without authentication ("
+                                + String.join(", ", me.getExemptListenersList()) + ")");
         return ExitStatus.OK.code();
     }
 }

@@ -53,6 +53,7 @@ abstract class ConfigChangeCommand extends ReportCommand {
                     ? change.make(connect(), output.json(), console())
                     : declined();
         }
+        RetentionUnit.require(set);
         if (set.containsKey(BACKUP) || unset.contains(BACKUP)) {
             needs.superUser();
         }

@@ -48,23 +48,28 @@ public record ConfigChangeRequest(List<String> topics, Map<String, String> set, 
         return set;
     }
 
-    /** Says on standard error what the change deletes, and returns whether that can be more than half of a topic (D2). */
+    /** Says on standard error what the change deletes, and returns whether that can be any record (D2). */
     public boolean reportDeletions(AdminCalls calls) {
         if (Stream.concat(set.keySet().stream(), unset.stream()).noneMatch(DeletionEstimate.CONFIGS::contains)) {
             return false;
         }
-        boolean isLarge = false;
-        for (TopicConfigResult result : send(calls, true).getResultsList()) {
-            DeletionEstimate estimate = result.hasError()
+        return reportDeletions(calls, send(calls, true).getResultsList());
+    }
+
+    /** @param changes may omit the values before the change */
+    public static boolean reportDeletions(AdminCalls calls, List<TopicConfigResult> changes) {
+        boolean deletes = false;
+        for (TopicConfigResult result : changes) {
+            DeletionEstimate estimate = result.hasError() || result.getConfigsCount() == 0
                     ? null
                     : DeletionEstimate.of(calls, result, System.currentTimeMillis())
                             .orElse(null);
             if (estimate != null) {
-                calls.console().err().println((estimate.isLarge() ? "warning: " : "note: ") + estimate.sentence());
-                isLarge |= estimate.isLarge();
+                calls.console().err().println((estimate.deletes() ? "warning: " : "note: ") + estimate.sentence());
+                deletes |= estimate.deletes();
             }
         }
-        return isLarge;
+        return deletes;
     }
 
     private AlterTopicConfigsResponse send(AdminCalls calls, boolean validateOnly) {

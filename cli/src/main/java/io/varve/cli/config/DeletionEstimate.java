@@ -7,6 +7,7 @@ import static io.varve.proto.v1.TopicServiceGrpc.getDescribeTopicsMethod;
 import io.varve.cli.AdminCalls;
 import io.varve.cli.Failures;
 import io.varve.cli.Units;
+import io.varve.proto.Quantities;
 import io.varve.proto.v1.DescribeTopicsRequest;
 import io.varve.proto.v1.ListOffsetsRequest;
 import io.varve.proto.v1.OffsetResult;
@@ -18,13 +19,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
+import java.util.function.ToLongFunction;
 
 /**
  * What a change of configs deletes from one topic (D2). It counts offsets, and assumes that a partition's records have equal sizes. <i>Immutable.</i>
  *
- * @param isLarge whether the change can delete more than half of the records, which includes an unknown number
+ * @param deletes whether the change deletes records that the topic has now, or their number is unknown
  */
-record DeletionEstimate(String sentence, boolean isLarge) {
+record DeletionEstimate(String sentence, boolean deletes) {
     private static final String POLICY = "cleanup.policy";
     private static final String MILLIS = "retention.ms";
     private static final String BYTES = "retention.bytes";
@@ -40,16 +42,16 @@ record DeletionEstimate(String sentence, boolean isLarge) {
         static Limits of(Map<String, String> configs) {
             String policy = configs.getOrDefault(POLICY, "delete");
             boolean isTiered = Boolean.parseBoolean(configs.get(TIERED));
-            boolean deletes = policy.contains("delete") && !(isTiered && Boolean.parseBoolean(configs.get(HOLD)));
+            boolean expires = policy.contains("delete") && !(isTiered && Boolean.parseBoolean(configs.get(HOLD)));
             return new Limits(
-                    deletes ? limit(configs.getOrDefault(MILLIS, "-1")) : UNLIMITED,
-                    deletes ? limit(configs.getOrDefault(BYTES, "-1")) : UNLIMITED,
+                    expires ? limit(configs.getOrDefault(MILLIS, "-1"), Quantities::millis) : UNLIMITED,
+                    expires ? limit(configs.getOrDefault(BYTES, "-1"), Quantities::bytes) : UNLIMITED,
                     policy.contains("compact"),
                     isTiered);
         }
 
-        private static long limit(String value) {
-            return value.startsWith("-") ? UNLIMITED : Long.parseLong(value);
+        private static long limit(String value, ToLongFunction<String> parser) {
+            return value.startsWith("-") ? UNLIMITED : parser.applyAsLong(value);
         }
     }
 
@@ -66,6 +68,8 @@ record DeletionEstimate(String sentence, boolean isLarge) {
             return topic.hasError()
                     ? Optional.of(unknown(change.getTopic(), topic.getError().getMessage()))
                     : of(calls, topic, change, nowMillis);
+        } catch (IllegalArgumentException e) {
+            return Optional.empty(); // The node refuses this value, and says why.
         } catch (CompletionException e) {
             return Optional.of(
                     unknown(change.getTopic(), String.valueOf(Failures.of(e).getMessage())));
@@ -77,7 +81,9 @@ record DeletionEstimate(String sentence, boolean isLarge) {
         Map<String, String> configs = new HashMap<>();
         topic.getConfigsList().forEach(config -> configs.put(config.getName(), config.getValue()));
         configs.put(TIERED, Boolean.toString(topic.getTiered()));
-        change.getConfigsList().forEach(config -> configs.put(config.getName(), config.getBefore()));
+        change.getConfigsList().stream()
+                .filter(config -> !config.getBefore().isEmpty())
+                .forEach(config -> configs.put(config.getName(), config.getBefore()));
         Limits before = Limits.of(configs);
         change.getConfigsList().forEach(config -> configs.put(config.getName(), config.getAfter()));
         Limits after = Limits.of(configs);
@@ -138,7 +144,7 @@ record DeletionEstimate(String sentence, boolean isLarge) {
                 ? "this change deletes none of " + all + " now"
                 : "this change permanently deletes about " + Units.grouped(deleted) + " of " + all + reason;
         if (!compacts || total == 0) {
-            return new DeletionEstimate(count, deleted > total / 2);
+            return new DeletionEstimate(count, deleted > 0);
         }
         String compaction = "compaction permanently deletes all but the latest record of each key";
         return new DeletionEstimate(deleted == 0 ? compaction + " among " + all : count + ", and " + compaction, true);

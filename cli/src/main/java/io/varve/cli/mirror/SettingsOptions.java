@@ -3,6 +3,7 @@ package io.varve.cli.mirror;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Units;
+import io.varve.cli.config.RetentionUnit;
 import io.varve.proto.v1.MirrorSettings;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -91,6 +92,7 @@ final class SettingsOptions {
         if (noGroups && !groups.isEmpty()) {
             throw CommandFailure.usage("--groups and --no-groups exclude each other", "omit one of them");
         }
+        RetentionUnit.require(configs);
         MirrorSettings.Builder settings = base.toBuilder().setAdopt(base.getAdopt() || adopt);
         configs.forEach((key, value) -> settings.putConfigs(key.strip(), value.strip()));
         if (!topics.isEmpty()) {

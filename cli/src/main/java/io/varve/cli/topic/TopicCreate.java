@@ -8,6 +8,7 @@ import io.varve.cli.CommandFailure;
 import io.varve.cli.ItemFailures;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
+import io.varve.cli.config.RetentionUnit;
 import io.varve.proto.v1.CreateTopicResult;
 import io.varve.proto.v1.CreateTopicsRequest;
 import io.varve.proto.v1.CreateTopicsResponse;
@@ -84,6 +85,7 @@ final class TopicCreate extends ReportCommand {
             throw CommandFailure.usage(
                     "--assignment already sets the number of partitions and the replication factor", "omit -p and -r");
         }
+        RetentionUnit.require(configs);
         var request = CreateTopicsRequest.newBuilder().setValidateOnly(dryRun);
         names.forEach(name -> request.addTopics(topic(name)));
         CreateTopicsResponse answer = connect().call(getCreateTopicsMethod(), request.build());

@@ -13,7 +13,6 @@ import io.varve.broker.security.OwnerFile;
 import io.varve.broker.security.Passwords;
 import io.varve.grpc.PublicServices;
 import io.varve.grpc.call.CallInterceptor;
-import io.varve.metadata.access.AccessMode;
 import io.varve.metadata.access.ClientPrincipal;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.metadata.command.CommandBody;
@@ -101,10 +100,7 @@ final class AccessStep implements NodeStep {
         }
         AuditLog audit = new AuditLog();
         control = new AccessControl(
-                source::image,
-                initial.enforcesAclsFromStart() ? AccessMode.ENFORCE : AccessMode.OFF,
-                audit,
-                controller.clock());
+                source::image, initial.firstMode(), initial.openListeners(), audit, controller.clock());
         passwords = new Passwords(this::image, audit, System::nanoTime);
         provider = startProvider();
         authentication = new Authentication(
@@ -122,9 +118,9 @@ final class AccessStep implements NodeStep {
                     CHECK_INTERVAL,
                     this::closeUnauthorizedCalls);
         }
-        if (initial.enforcesAclsFromStart()) {
+        if (initial.setsMode()) {
             health.report(
-                    COMPONENT, "STARTING", "the new cluster enables ACL enforcement once all voters have registered");
+                    COMPONENT, "STARTING", "the cluster stores its first ACL mode once all voters have registered");
         }
         setUp(initial);
     }

@@ -10,6 +10,7 @@ import io.varve.node.http.HttpSecurity;
 import io.varve.node.metrics.NodeMetrics;
 import io.varve.transport.ConnectionBudget;
 import io.varve.transport.ServerCertificate;
+import io.varve.transport.http.AllowedHosts;
 import io.varve.transport.http.HttpHandler;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -22,6 +23,7 @@ final class HttpStep implements NodeStep {
     private static final String SETTING = "http.bind";
 
     private final HostPort bind;
+    private final AllowedHosts hosts;
     private final @Nullable Path tokenFile;
     private final CertificateStep certificate;
     private final NodeHealth health;
@@ -37,6 +39,8 @@ final class HttpStep implements NodeStep {
             ConnectionBudget budget) {
         this.budget = budget;
         this.bind = config.network().httpBind();
+        // An open node has a remote console if a container publishes its port on the host's loopback.
+        this.hosts = config.isConsoleRemote() ? AllowedHosts.LOCAL : AllowedHosts.ANY;
         this.tokenFile = config.security().httpTokenFile();
         this.certificate = certificate;
         this.health = health;
@@ -62,7 +66,8 @@ final class HttpStep implements NodeStep {
                     e);
         }
         try {
-            endpoint = HttpEndpoint.start(Addresses.resolve(SETTING, bind), budget, security, health, metrics::scrape);
+            endpoint = HttpEndpoint.start(
+                    Addresses.resolve(SETTING, bind), budget, hosts, security, health, metrics::scrape);
         } catch (IOException e) {
             throw Addresses.failure(SETTING, bind, e);
         }

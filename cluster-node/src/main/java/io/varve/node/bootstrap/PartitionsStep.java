@@ -147,6 +147,8 @@ final class PartitionsStep implements NodeStep {
         // earlier changes.
         awaitQuorum(
                 base.controller().client().reached(base.registration().broker().brokerEpoch()), "send it the metadata");
+        InitialSecurity.requireChosenMode(
+                base.config(), base.image()); // The node is still fenced, so it leads nothing.
         chargePartitions(session);
         logIsrRemovals();
         replicas.follow(base.metadata().source());

@@ -28,6 +28,7 @@ public final class StartFailure extends Exception {
         DUPLICATE_BROKER_REGISTRATION(4),
         UNSUPPORTED_VERSION(4),
         NODES_RUNNING(4),
+        ACL_MODE_NOT_CHOSEN(4),
         NOT_ENOUGH_MEMORY(4),
         ADDRESS_IN_USE(4),
         ADDRESS_UNUSABLE(1),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.config;
 
+import io.varve.metadata.access.AccessMode;
 import io.varve.node.config.SecurityConfig.ConsoleClients;
 import io.varve.proto.NearestName;
 import io.varve.record.Sizes;
@@ -70,6 +71,12 @@ public final class ConfigReader {
         SettingValues values = new SettingValues(given, document.problems(), environment);
         NodeConfig config = take(values);
         values.noteUnknown(knownNames());
+        List<String> exposed = config.unprotected(false);
+        if (values.problems().isEmpty() && !exposed.isEmpty() && !given.containsKey(SettingKeys.SECURITY.name())) {
+            values.problem(
+                    "security is not set, and any client that can reach the " + String.join(" or the ", exposed)
+                            + " would have full access; set security: on (docs/security.md), or security: open on a network that you trust");
+        }
         if (!values.problems().isEmpty()) {
             throw new ConfigException(values.problems());
         }
@@ -140,11 +147,13 @@ public final class ConfigReader {
 
     private SecurityConfig security(SettingValues values, StorageConfig storage) {
         boolean isOn = values.take(SettingKeys.SECURITY).equals("on");
+        AccessMode initialMode = values.take(SettingKeys.ACL_INITIAL_MODE);
         return new SecurityConfig(
                 isOn,
                 values.within(storage.directory(), "tls", SettingKeys.TLS_DIRECTORY),
                 values.take(SettingKeys.PEER_TLS.orElse(isOn ? PeerTls.Mode.STRICT : PeerTls.Mode.PLAIN)),
                 file(values, SettingKeys.ADMIN_FILE),
+                values.takeRaw(SettingKeys.ACL_INITIAL_MODE.name()) == null ? null : initialMode,
                 OidcKeys.take(values, key -> file(values, key)),
                 values.take(CertificateKeys.MAPPING_RULES),
                 file(values, SettingKeys.HTTP_TOKEN_FILE),

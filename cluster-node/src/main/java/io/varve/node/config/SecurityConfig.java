@@ -2,6 +2,7 @@
 package io.varve.node.config;
 
 import io.varve.broker.oidc.OidcSettings;
+import io.varve.metadata.access.AccessMode;
 import io.varve.transport.PeerTls;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -12,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param isOn whether every port requires TLS and authentication by default
  * @param tlsDirectory holds the node's certificate and key, and the cluster's CA certificates
  * @param peerTls whether connections between nodes use mTLS
+ * @param initialAclMode the mode for a secure cluster that has none yet; null unless an operator has chosen one
  * @param oidc null without single sign-on
  * @param connectionsPerAddress the limit for all client listeners together; 0 for no limit
  * @param consoleActions whether the console may change anything
@@ -21,6 +23,7 @@ public record SecurityConfig(
         Path tlsDirectory,
         PeerTls.Mode peerTls,
         @Nullable Path adminFile,
+        @Nullable AccessMode initialAclMode,
         @Nullable OidcSettings oidc,
         String mappingRules,
         @Nullable Path httpTokenFile,

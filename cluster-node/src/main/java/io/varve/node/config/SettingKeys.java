@@ -9,6 +9,7 @@ import static io.varve.node.config.SettingKey.millis;
 import static io.varve.node.config.SettingKey.whole;
 
 import io.varve.broker.data.ReplicaSelector;
+import io.varve.metadata.access.AccessMode;
 import io.varve.node.config.LoggingConfig.LogLevel;
 import io.varve.node.config.SecurityConfig.ConsoleClients;
 import io.varve.transport.PeerTls;
@@ -135,15 +136,22 @@ final class SettingKeys {
             .withDefaultNote("PLAIN, or STRICT with security: on");
 
     static final SettingKey<String> SECURITY = new SettingKey<>(
-            "security",
-            SettingKeys::security,
-            "open",
-            false,
-            "",
-            "open, on",
-            "With on, every port uses TLS and requires authentication, unless peer.tls or a listener's"
-                    + " own tls or auth field overrides that. The health checks need no authentication. Set it to"
-                    + " on before the node listens beyond loopback.");
+                    "security",
+                    SettingKeys::security,
+                    "open",
+                    false,
+                    "",
+                    "open, on",
+                    "With on, every port uses TLS and requires authentication, unless peer.tls or a listener's"
+                            + " own tls or auth field overrides that. The health checks need no authentication. Set it to"
+                            + " on before the node listens beyond loopback, or to open if every client that can reach it may have full access.")
+            .withDefaultNote("open on loopback; beyond it, the setting is required");
+    static final SettingKey<AccessMode> ACL_INITIAL_MODE = choice(
+            "acl.initial.mode",
+            AccessMode.ENFORCE,
+            AccessMode.class,
+            "The ACL mode that a node with security: on gives a cluster that has none yet. Afterwards it is ignored, and only"
+                    + " varve acl mode changes the mode. Use OBSERVE to secure a stopped cluster whose clients have no ACLs yet.");
     static final SettingKey<String> ADMIN_FILE = SettingKey.file(
             "admin.file",
             "A file whose first line is NAME:PASSWORD. If the cluster has no users, the node creates this"
@@ -338,6 +346,7 @@ final class SettingKeys {
             TLS_DIRECTORY,
             PEER_TLS,
             ADMIN_FILE,
+            ACL_INITIAL_MODE,
             HTTP_TOKEN_FILE,
             CONNECTIONS_PER_ADDRESS,
             IO_THREADS,

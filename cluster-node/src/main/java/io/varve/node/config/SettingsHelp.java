@@ -97,6 +97,7 @@ public final class SettingsHelp {
                             of(SettingKeys.PEER_TLS),
                             of(CertificateKeys.MAPPING_RULES),
                             of(SettingKeys.ADMIN_FILE),
+                            of(SettingKeys.ACL_INITIAL_MODE),
                             of(SettingKeys.HTTP_TOKEN_FILE))),
             new Section(
                     "Single sign-on",

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.console;
 
+import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
 import io.grpc.Attributes;
@@ -114,6 +115,13 @@ public final class ConsoleCalls implements AutoCloseable {
     Message call(String name, String json, HttpCall from, @Nullable String authorization) {
         if (name.equals("Login")) {
             return login(from);
+        }
+        if (name.equals("Logout")) {
+            // Only the node that has issued a token accepts it.
+            authentication.revokeToken(String.valueOf(from.header("Authorization"))
+                    .replaceFirst("(?i)^varve ", "")
+                    .strip());
+            return Empty.getDefaultInstance();
         }
         ServerMethodDefinition<?, ?> method = methods.get(name);
         if (method == null || (kind(name) == Console.CONSOLE_ACTION && !actions.isEnabled())) {

@@ -9,6 +9,7 @@ import io.varve.node.metrics.NodeMetrics;
 import io.varve.transport.ConnectionBudget;
 import io.varve.transport.ConnectionLimit;
 import io.varve.transport.ListenerSocket;
+import io.varve.transport.http.AllowedHosts;
 import io.varve.transport.http.HttpCall;
 import io.varve.transport.http.HttpHandler;
 import io.varve.transport.http.HttpReply;
@@ -41,6 +42,7 @@ public final class HttpEndpoint implements AutoCloseable {
     private final ExecutorService metricsThreads = BoundedPool.of("http-metrics", THREADS, QUEUED_REQUESTS);
     private final ObjectMapper json = new ObjectMapper();
     private final @Nullable HttpSecurity security; // null without security
+    private final AllowedHosts hosts;
     private final NodeHealth health;
     private final Supplier<String> metrics;
     private final Map<String, HttpHandler> paths = Map.of(
@@ -53,9 +55,14 @@ public final class HttpEndpoint implements AutoCloseable {
     private volatile HttpHandler console = (call, body) -> CompletableFuture.completedFuture(NOT_FOUND);
 
     private HttpEndpoint(
-            ListenerSocket socket, @Nullable HttpSecurity security, NodeHealth health, Supplier<String> metrics)
+            ListenerSocket socket,
+            AllowedHosts hosts,
+            @Nullable HttpSecurity security,
+            NodeHealth health,
+            Supplier<String> metrics)
             throws IOException {
         this.security = security;
+        this.hosts = hosts;
         this.health = health;
         this.metrics = metrics;
         this.server = HttpServer.start(socket, new Router());
@@ -65,20 +72,30 @@ public final class HttpEndpoint implements AutoCloseable {
     public static HttpEndpoint start(
             InetSocketAddress bind, @Nullable HttpSecurity security, NodeHealth health, Supplier<String> metrics)
             throws IOException {
-        return start(bind, ConnectionBudget.unlimited(), security, health, metrics);
+        return start(bind, ConnectionBudget.unlimited(), AllowedHosts.ANY, security, health, metrics);
     }
 
-    /** Starts the server for a bounded number of connections. */
+    /**
+     * Starts the server for a bounded number of connections.
+     *
+     * @param hosts applies without security, unless the address is loopback
+     */
     public static HttpEndpoint start(
             InetSocketAddress bind,
             ConnectionBudget budget,
+            AllowedHosts hosts,
             @Nullable HttpSecurity security,
             NodeHealth health,
             Supplier<String> metrics)
             throws IOException {
         var socket = new ListenerSocket(
                 bind, security == null ? null : security.certificate(), new ConnectionLimit(0, budget));
-        return new HttpEndpoint(socket, security, health, metrics);
+        return new HttpEndpoint(
+                socket,
+                bind.getAddress().isLoopbackAddress() ? AllowedHosts.LOOPBACK : hosts,
+                security,
+                health,
+                metrics);
     }
 
     /** Passes all other paths to the console. */
@@ -117,13 +134,17 @@ public final class HttpEndpoint implements AutoCloseable {
 
     /** Returns whether the client may see the names of topics, nodes and files. */
     private boolean isAuthorized(HttpCall call) {
-        return security == null || security.isToken(call.header("Authorization"));
+        return security == null ? hosts.allows(call.header("Host")) : security.isToken(call.header("Authorization"));
     }
 
     private HttpReply metrics(HttpCall call) {
         if (!isAuthorized(call)) {
-            return HttpReply.text(401, "metrics need the bearer token in this node's http.token.file")
-                    .with("WWW-Authenticate", "Bearer");
+            return security == null
+                    ? HttpReply.text(
+                            403,
+                            "the Host header of the request could be that of a web page; connect to localhost or an IP address of this node")
+                    : HttpReply.text(401, "metrics need the bearer token in this node's http.token.file")
+                            .with("WWW-Authenticate", "Bearer");
         }
         String scrape = metrics.get();
         boolean onlyCurrent = "deprecated=false".equalsIgnoreCase(call.query());

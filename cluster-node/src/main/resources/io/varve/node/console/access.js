@@ -135,10 +135,10 @@ function aclsOf(principal, rules, roles) {
 
 export async function aclsPage(query) {
   const { principal } = query;
-  const answer = await unlessDenied("ListRules", { includeMqtt: true, includeSubjects: true });
+  const answer = await unlessDenied("ListRules", {});
   if (answer.error) return framed("acls", answer);
   const [refused, roles] = await Promise.all([
-    unlessDenied("ListRefusals", { includeMqtt: true, includeSubjects: true }),
+    unlessDenied("ListRefusals", {}),
     principal ? attempt("ListRoles") : {},
   ]);
   const rules = principal ? aclsOf(principal, answer.rules, roles) : answer.rules;
@@ -168,7 +168,7 @@ function entity(name, wildcard, kind) {
 }
 
 export async function quotasPage(query) {
-  const answer = await unlessDenied("ListQuotas", { includeClientIds: true });
+  const answer = await unlessDenied("ListQuotas", {});
   return framed("quotas", answer, () =>
     answer.quotas.length === 0
       ? nothing("There are no quotas. Set one:", "varve quota set billing --produce 10MB/s")

@@ -68,6 +68,11 @@ export async function logIn(name, password) {
   sessionStorage.setItem(TOKEN, token);
 }
 
+/** Revokes a password login's token, of which a duplicated tab has a copy. If the node cannot be told, the token expires within an hour. */
+export async function revokeToken() {
+  if (sessionStorage.getItem(TOKEN) !== null) await attempt("Logout");
+}
+
 export function logOut() {
   sessionStorage.removeItem(TOKEN);
   localStorage.removeItem(SESSION);

@@ -2,7 +2,7 @@
 // The application shell: routing, periodic refreshes and the login.
 import { aclsPage, quotasPage, rolesPage, usersPage } from "./access.js";
 import { actionButtons } from "./actions.js";
-import { attempt, call, isLoggedIn, logIn, logOut } from "./api.js";
+import { attempt, call, isLoggedIn, logIn, logOut, revokeToken } from "./api.js";
 import { clusterPage, nodePage } from "./cluster.js";
 import { ActionDialog, actionFailure } from "./dialog.js";
 import { time } from "./format.js";
@@ -130,6 +130,7 @@ function header() {
   };
   const leave = async () => {
     await endSignOn();
+    await revokeToken();
     logOut();
     location.reload();
   };

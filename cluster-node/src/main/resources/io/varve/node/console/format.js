@@ -71,6 +71,15 @@ export function parseWhole(what, typed) {
   throw new Error(`"${typed}" is not a valid ${what}. Enter a whole number, 0 or greater.`);
 }
 
+/** The node takes a plain number as milliseconds, as Kafka does, so only the page can catch a forgotten unit. */
+export function requireRetentionUnit(configs) {
+  const typed = configs["retention.ms"]?.trim() ?? "";
+  if (!/^0*[1-9]\d{0,2}$/.test(typed)) return configs;
+  throw new Error(
+    `retention.ms ${typed} has no unit, so records would be deleted after ${typed} ms. Enter ${typed}d for days, ${typed}h for hours, or ${typed}ms for milliseconds.`,
+  );
+}
+
 const TYPED_MILLIS = { ...MILLIS, ns: 1e-6, us: 1e-3, µs: 1e-3, μs: 1e-3, m: MILLIS.min, w: 7 * MILLIS.d };
 
 /** Returns NaN for other text. As in the CLI, "M" is refused, because it could mean minutes or months. */

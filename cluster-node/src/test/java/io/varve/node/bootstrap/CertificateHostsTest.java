@@ -45,6 +45,7 @@ class CertificateHostsTest {
         Files.writeString(directory.resolve("tls.key"), certificate.getPrivateKeyPEM());
         NodeConfig config = TestNode.config(
                 directory,
+                "security: open",
                 "tls.directory: " + directory,
                 "listeners: [{name: public, bind: '127.0.0.1:0'}, {name: second, tls: on, " + listener + "}]");
         var step = new CertificateStep(config, new NodeHealth(), TaskWatch.NONE);

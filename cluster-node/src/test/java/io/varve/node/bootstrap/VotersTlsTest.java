@@ -49,6 +49,7 @@ class VotersTlsTest {
                 old.tlsDirectory(),
                 mode,
                 old.adminFile(),
+                null,
                 old.oidc(),
                 old.mappingRules(),
                 null,

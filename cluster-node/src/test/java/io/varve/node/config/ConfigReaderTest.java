@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 public class ConfigReaderTest {
 
     public static final String MINIMAL = "node.id: 1\nstorage.directories: [/var/lib/varve]\n";
+    public static final String OPEN = MINIMAL + "security: open\n";
 
     @Test
     void shouldNeedOnlyAnIdAndADirectory() throws ConfigException {
@@ -54,10 +55,21 @@ public class ConfigReaderTest {
     }
 
     @Test
+    void shouldOpenAPortBeyondLoopbackOnlyOnRequest() throws ConfigException {
+        for (String port : List.of("listeners: 192.0.2.1:7171\n", "peer.bind: 192.0.2.1:7172\n")) {
+            assertThat(problems(MINIMAL + port)).singleElement().asString().contains("192.0.2.1", "security: open");
+            assertThat(read(MINIMAL + port + "security: open\n").unprotected(false))
+                    .hasSize(1);
+            assertThat(read(MINIMAL + port + "security: on\n").unprotected(false))
+                    .isEmpty();
+        }
+    }
+
+    @Test
     void shouldKeepAnOpenConsoleOnLoopbackByDefault() throws ConfigException {
         String published = MINIMAL + "http.bind: 0.0.0.0:7180\n";
         NodeConfig closed = read(published);
-        NodeConfig opened = read(published + "console.clients: any\n");
+        NodeConfig opened = read(published + "console.clients: any\nsecurity: open\n");
 
         assertThat(closed.isConsoleRemote()).isFalse();
         assertThat(closed.unprotected(false)).isEmpty();
@@ -68,7 +80,7 @@ public class ConfigReaderTest {
 
     @Test
     void shouldReadNamedListeners() throws ConfigException {
-        NodeConfig config = read(MINIMAL + """
+        NodeConfig config = read(OPEN + """
                 listeners:
                   - {name: host, bind: "0.0.0.0:7171", advertised: "localhost:7171"}
                   - name: container
@@ -103,7 +115,7 @@ public class ConfigReaderTest {
 
     @Test
     void shouldReadAListenersProtocol() throws ConfigException {
-        NodeConfig yaml = read(MINIMAL + """
+        NodeConfig yaml = read(OPEN + """
                 listeners:
                   - {name: public, bind: "0.0.0.0:7171", advertised: "a:7171"}
                   - {name: kafka, protocol: Kafka, bind: "127.0.0.1:9092", optional: true}
@@ -151,7 +163,7 @@ public class ConfigReaderTest {
                                 "VARVE_BOOTSTRAP", "elsewhere:7171"),
                         new FakeTopicDefaults(),
                         Features.SETTINGS)
-                .read("node.yaml", MINIMAL)
+                .read("node.yaml", OPEN)
                 .config();
 
         assertThat(config.identity().id()).isEqualTo(3);
@@ -197,7 +209,7 @@ public class ConfigReaderTest {
 
     @Test
     void shouldReadVotersAndAdvertiseItsOwnEntry() throws ConfigException {
-        String yaml = MINIMAL + """
+        String yaml = OPEN + """
                 peer.bind: 0.0.0.0:7172
                 raft.bind: 0.0.0.0:7173
                 quorum.voters: ["1@node1:7173:7172", "2@node2:7173:7172", "3@[::5]:7173:7172"]

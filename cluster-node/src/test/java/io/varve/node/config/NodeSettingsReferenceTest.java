@@ -75,6 +75,7 @@ class NodeSettingsReferenceTest {
             Each element of `listeners` has the fields below.
 
             ```yaml
+            security: on
             listeners:
               - {name: public, bind: "0.0.0.0:7171", advertised: "node-1.example.com:7171"}
               - {name: kafka, protocol: kafka, bind: "0.0.0.0:9092", advertised: "node-1.example.com:9092"}

@@ -99,6 +99,25 @@ class HttpEndpointTest {
                 .isEqualTo(405);
     }
 
+    @Test
+    void shouldTellAWebPageNothingButWhetherItIsReady() throws IOException {
+        health.report("start", "STARTING", "recovering topic salaries");
+
+        assertThat(getAt("localhost:9000", "/metrics")).contains("varve_up");
+        assertThat(getAt("page.example:7180", "/metrics")).contains(" 403 ").doesNotContain("varve_up");
+        assertThat(getAt("page.example:7180", "/health/ready"))
+                .contains(" 503 ")
+                .doesNotContain("salaries");
+    }
+
+    private String getAt(String host, String path) throws IOException {
+        try (var socket = new Socket(InetAddress.getLoopbackAddress(), endpoint.port())) {
+            String request = "GET " + path + " HTTP/1.1\r\nHost: " + host + "\r\nConnection: close\r\n\r\n";
+            socket.getOutputStream().write(request.getBytes(UTF_8));
+            return new String(socket.getInputStream().readAllBytes(), UTF_8);
+        }
+    }
+
     private HttpResponse<String> get(String path) throws Exception {
         return client.send(request(path).build(), HttpResponse.BodyHandlers.ofString());
     }

@@ -96,7 +96,7 @@ class ConfigsIT {
         assertThat(refused.err())
                 .startsWith("error: INVALID_CONFIG: topic kept: ")
                 .contains("retention.msec", "\"retention.ms\"", "segment.bytes = 5", "1024");
-        assertThat(varve.run("topic", "alter", "keptt", "--set", "retention.ms=1")
+        assertThat(varve.run("topic", "alter", "keptt", "--set", "retention.ms=1d")
                         .exitCode())
                 .isEqualTo(3);
         Varve.Ended unknown = varve.run("config", "explain", "retention.msec");

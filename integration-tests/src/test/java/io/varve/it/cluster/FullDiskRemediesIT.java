@@ -50,7 +50,7 @@ class FullDiskRemediesIT {
     private static final String LARGER_DISK = "a larger disk";
     private static final String DELETE = "topic delete %s -y";
     private static final String TRIM = "topic trim %s --before end -y";
-    private static final String RETENTION = "topic alter %s --set retention.ms=1000";
+    private static final String RETENTION = "topic alter %s -y --set retention.ms=1000";
 
     /** The configs of a topic, and the remedies that apply to it. */
     enum Kind {

@@ -58,6 +58,7 @@ public final class LoopbackNetwork implements AutoCloseable {
                 .toList();
         files.forEach((id, node) -> {
             nodes.configure(id, "quorum.voters", voters);
+            nodes.configure(id, "security", "open");
             nodes.configure(id, "raft.bind", "\"" + name(id) + ":" + node.raftPort() + "\"");
             nodes.configure(id, "peer.bind", "\"" + name(id) + ":" + peerPort(node) + "\"");
         });

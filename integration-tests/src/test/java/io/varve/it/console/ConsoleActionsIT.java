@@ -69,6 +69,7 @@ class ConsoleActionsIT {
                 .type("soon");
         browser.click("Create").sees("✖", "soon");
         browser.looksRight("create-topic");
+        browser.click("retention.ms").retype("2").click("Create").sees("has no unit", "2d for days");
         browser.click("retention.ms").retype("1D 12h").click("Create").sees("Created topic orders", "Retention 1.5 d");
         browser.click("Configure")
                 .click("retention.bytes")

@@ -106,11 +106,13 @@ class PackagesIT {
     }
 
     @Test
-    void shouldKeepDataAndSettingsWhenThePackageIsReplacedAndUntilItIsPurged() throws Exception {
+    void shouldKeepRecordsAndHideSettingsWhenThePackageIsReplacedOrPurged() throws Exception {
         run(WITHOUT_SYSTEMD + """
                 dpkg --force-depends -i /packages/varve_*.deb
                 [ "$(stat -c '%U %a' /var/lib/varve)" = 'varve 700' ]
+                [ "$(stat -c '%U:%G %a' /etc/varve/node.yaml)" = 'root:varve 640' ]
                 echo '# mine' >>/etc/varve/node.yaml
+                chown root:root /etc/varve/node.yaml && chmod 644 /etc/varve/node.yaml
                 service
                 varve topic create kept && varve produce kept hello
                 stop
@@ -121,6 +123,7 @@ class PackagesIT {
                 sed -i 's/^Version: .*/Version: 99/' /tmp/next/DEBIAN/control
                 dpkg-deb -Znone -b /tmp/next /tmp/next.deb && dpkg --force-depends -i /tmp/next.deb
                 grep -q '# mine' /etc/varve/node.yaml
+                [ "$(stat -c '%U:%G %a' /etc/varve/node.yaml)" = 'root:varve 640' ]
                 service
                 [ "$(varve consume kept)" = hello ]
                 stop
@@ -128,7 +131,8 @@ class PackagesIT {
 
         run(
                 "dpkg -r varve && [ ! -e /usr/bin/varve ] && [ -e /var/lib/varve/meta.properties ] && [ -e /etc/varve/node.yaml ]");
-        run("dpkg -P varve && [ ! -e /var/lib/varve ] && [ ! -e /etc/varve ]");
+        run(
+                "dpkg -P varve | grep 'records in /var/lib/varve are kept' && [ -e /var/lib/varve/meta.properties ] && [ ! -e /etc/varve ]");
     }
 
     private static List<String> sources(String... pathspecs) throws IOException {

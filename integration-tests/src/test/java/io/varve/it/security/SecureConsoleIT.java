@@ -93,6 +93,12 @@ class SecureConsoleIT {
                     .isEqualTo("0");
             browser.looksRight("acls");
             showsRolesAndQuotasAsText(browser, node);
+
+            String header = "Authorization: Varve "
+                    + browser.script("return sessionStorage['varve.token']").replace("\"", "");
+            assertThat(ask(node, "WhoAmI", "-H", header)).endsWith("200");
+            browser.click("Log out").sees("Password");
+            assertThat(ask(node, "WhoAmI", "-H", header)).endsWith("401");
         }
     }
 

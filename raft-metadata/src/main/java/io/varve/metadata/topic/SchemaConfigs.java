@@ -23,8 +23,8 @@ public final class SchemaConfigs {
                     false,
                     "Whether this topic stores the schema registry. With 'follow', the registry only reads it. With 'own', which"
                             + " only the registry can set, the registry is its only writer. At most one topic can store the"
-                            + " registry, and it must have one partition and cleanup.policy=compact. Changing this config or"
-                            + " deleting that topic needs the permission 'alter' on the cluster. Kafka has no such config."),
+                            + " registry, and it must have one partition and cleanup.policy=compact. That topic cannot be deleted or"
+                            + " trimmed. Changing this config needs the permission 'alter' on the cluster. Kafka has no such config."),
             validation(KEY_VALIDATION, "key"),
             validation(VALUE_VALIDATION, "value"));
 

@@ -3,7 +3,7 @@ package io.varve.node.feature.schemas;
 
 import io.varve.node.config.FeatureSettings;
 import io.varve.node.config.SettingKey;
-import io.varve.schemas.rest.AllowedHosts;
+import io.varve.transport.http.AllowedHosts;
 import java.util.List;
 
 /** The settings of the schema registry's listeners. <i>Immutable.</i> */

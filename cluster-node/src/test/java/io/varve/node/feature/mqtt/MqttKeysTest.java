@@ -2,6 +2,7 @@
 package io.varve.node.feature.mqtt;
 
 import static io.varve.node.config.ConfigReaderTest.MINIMAL;
+import static io.varve.node.config.ConfigReaderTest.OPEN;
 import static io.varve.node.config.ConfigReaderTest.problems;
 import static io.varve.node.config.ConfigReaderTest.read;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 class MqttKeysTest {
 
-    private static final String LISTENERS = MINIMAL + """
+    private static final String LISTENERS = OPEN + """
             listeners:
               - {bind: "127.0.0.1:7171"}
               - {name: mqtt, protocol: MQTT, bind: "0.0.0.0:1883", connections.per.address: 50_000}
@@ -87,7 +88,9 @@ class MqttKeysTest {
 
     @Test
     void shouldProtectMqttListenersWhenSecurityIsOn() throws ConfigException {
-        assertThat(read(LISTENERS + "security: on\n").network().listeners())
+        assertThat(read(LISTENERS.replace("security: open", "security: on"))
+                        .network()
+                        .listeners())
                 .hasSize(3)
                 .allMatch(listener -> listener.tls() && listener.mustLogIn());
     }
@@ -148,7 +151,7 @@ class MqttKeysTest {
 
     private static NodeConfig withEnvironment(Map<String, String> environment) throws ConfigException {
         return new ConfigReader(environment, new FakeTopicDefaults(), Features.SETTINGS)
-                .read("node.yaml", MINIMAL)
+                .read("node.yaml", OPEN)
                 .config();
     }
 }

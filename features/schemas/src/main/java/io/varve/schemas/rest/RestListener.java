@@ -15,6 +15,7 @@ import io.varve.record.Sizes;
 import io.varve.schemas.format.SchemaLimits;
 import io.varve.transport.EventLoops;
 import io.varve.transport.ListenerSocket;
+import io.varve.transport.http.AllowedHosts;
 import io.varve.transport.http.HttpCall;
 import io.varve.transport.http.HttpHandler;
 import io.varve.transport.http.HttpReply;
@@ -84,8 +85,7 @@ public final class RestListener implements ClientListener {
             if (call.header("Origin") != null) {
                 return refuse(40301, "the request has an Origin header; the schema registry does not serve web pages");
             }
-            String host = call.header("Host");
-            if (host != null && !hosts.allows(host)) {
+            if (!hosts.allows(call.header("Host"))) {
                 return refuse(
                         40301,
                         "the Host header of the request could be that of a web page; connect to localhost, or see the setting schema.registry.hosts");

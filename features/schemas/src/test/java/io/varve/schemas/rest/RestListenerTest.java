@@ -19,6 +19,7 @@ import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Refusal;
 import io.varve.schemas.TestRegistry;
 import io.varve.schemas.log.BrokerLog;
+import io.varve.transport.http.AllowedHosts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

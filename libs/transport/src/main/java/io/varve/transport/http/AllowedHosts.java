@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.schemas.rest;
+package io.varve.transport.http;
 
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Host headers that a listener without TLS and authentication answers. A web page can make a browser send requests to it under the page's own
@@ -20,7 +21,8 @@ public enum AllowedHosts {
         header = Pattern.compile("(?i)(" + host + ")(:\\d+)?");
     }
 
-    boolean allows(String hostHeader) {
-        return header.matcher(hostHeader).matches();
+    /** @param hostHeader null for a request without one, which no browser sends */
+    public boolean allows(@Nullable String hostHeader) {
+        return hostHeader == null || header.matcher(hostHeader).matches();
     }
 }
