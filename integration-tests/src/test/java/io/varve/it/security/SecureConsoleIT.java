@@ -93,13 +93,16 @@ class SecureConsoleIT {
                     .isEqualTo("0");
             browser.looksRight("acls");
             showsRolesAndQuotasAsText(browser, node);
-
-            String header = "Authorization: Varve "
-                    + browser.script("return sessionStorage['varve.token']").replace("\"", "");
-            assertThat(ask(node, "WhoAmI", "-H", header)).endsWith("200");
-            browser.click("Log out").sees("Password");
-            assertThat(ask(node, "WhoAmI", "-H", header)).endsWith("401");
+            revokesTheTokenAtLogout(browser, node);
         }
+    }
+
+    private static void revokesTheTokenAtLogout(Browser browser, SecureNode node) throws IOException {
+        String header = "Authorization: Varve "
+                + browser.script("return sessionStorage['varve.token']").replace("\"", "");
+        assertThat(ask(node, "WhoAmI", "-H", header)).endsWith("200");
+        browser.click("Log out").sees("Password");
+        assertThat(ask(node, "WhoAmI", "-H", header)).endsWith("401");
     }
 
     private static void explainsMissingPermissions(Browser browser, String console) throws IOException {
