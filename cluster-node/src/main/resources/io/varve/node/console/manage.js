@@ -3,7 +3,7 @@
 import { call, only } from "./api.js";
 import { checkbox } from "./controls.js";
 import { change, columns, hinted, warning } from "./dialog.js";
-import { count, counted, parseWhole, sum, withUnit } from "./format.js";
+import { count, counted, parseWhole, requireRetentionUnit, sum, withUnit } from "./format.js";
 import { address, field, table, withCommands } from "./parts.js";
 import { h } from "./preact.js";
 
@@ -36,7 +36,7 @@ function configFields(keys) {
   ];
 }
 
-const filled = (entries) => Object.fromEntries(entries.filter(([, value]) => value.trim()));
+const filled = (entries) => requireRetentionUnit(Object.fromEntries(entries.filter(([, value]) => value.trim())));
 
 function parsePositive(what, typed) {
   const number = parseWhole(what, typed);
