@@ -37,13 +37,14 @@ import org.jspecify.annotations.Nullable;
  * assertEquals(1, queue.accepted().size());
  * }</pre>
  *
- * <p>Time passes only in {@link #advance}, so delays and the 30-second locks end only there. A released record is
- * available at once, and is dead after 5 deliveries unless {@link #deliveryLimit} says otherwise. Decisions are confirmed
+ * <p>Time passes only in {@link #advance}, so delays and the 30-second locks end only there. A failed record waits for
+ * its {@link #backoff}, and is dead at the {@link #deliveryLimit}, which is 5 by default. Decisions are confirmed
  * immediately. As on a node, an accept after its lock has expired succeeds unless another delivery holds the record. The
  * mock does not keep the order per key. <i>Thread-safe.</i>
  */
 public final class MockQueueConsumer<K, V> implements QueueConsumer<K, V> {
     private static final long LOCK_MS = 30_000;
+    private static final long BACKOFF_MAX_MS = 300_000;
 
     /** A listening worker renews a lock for 15 minutes. */
     private static final long HANDLER_LOCK_MS = 900_000 + LOCK_MS;
@@ -63,6 +64,7 @@ public final class MockQueueConsumer<K, V> implements QueueConsumer<K, V> {
     private final Queue<VarveException> receiveFailures = new ArrayDeque<>();
     private final Queue<VarveException> ackFailures = new ArrayDeque<>();
     private int deliveryLimit = 5;
+    private long backoffMs = 1_000;
     private long advancedMs;
     private boolean closed;
 
@@ -109,6 +111,18 @@ public final class MockQueueConsumer<K, V> implements QueueConsumer<K, V> {
         return this;
     }
 
+    /**
+     * Sets the delay after a record's first failure, like {@code queue.backoff.ms}. It is 1 second by default, and
+     * doubles with each further failure, up to 5 minutes. The mock adds no jitter.
+     */
+    public synchronized MockQueueConsumer<K, V> backoff(Duration delay) {
+        if (delay.isNegative()) {
+            throw new IllegalArgumentException("the back-off is " + delay + ", but must not be negative");
+        }
+        backoffMs = delay.toMillis();
+        return this;
+    }
+
     /** Lets time pass. Delayed records become due, and locks expire, which counts as a failure. */
     public synchronized void advance(Duration time) {
         if (time.isNegative()) {
@@ -117,7 +131,7 @@ public final class MockQueueConsumer<K, V> implements QueueConsumer<K, V> {
         advancedMs += time.toMillis();
         for (Pending pending : List.copyOf(unfinished)) {
             if (pending.holder != null && pending.dueMs <= advancedMs) {
-                pending.fail(0, "the lock expired");
+                pending.fail(pending.backoffMs(), "the lock expired");
             }
         }
         notifyAll();
@@ -244,6 +258,10 @@ public final class MockQueueConsumer<K, V> implements QueueConsumer<K, V> {
             this.record = record;
         }
 
+        long backoffMs() {
+            return Math.max(backoffMs, (long) Math.min(BACKOFF_MAX_MS, Math.scalb((double) backoffMs, failures)));
+        }
+
         void fail(long delayMs, String reason) {
             if (failures + 1 >= deliveryLimit) {
                 die(reason);
@@ -305,7 +323,7 @@ public final class MockQueueConsumer<K, V> implements QueueConsumer<K, V> {
 
         @Override
         public CompletableFuture<Void> release(String reason) {
-            return decide("release", () -> pending.fail(0, reason));
+            return decide("release", () -> pending.fail(pending.backoffMs(), reason));
         }
 
         @Override

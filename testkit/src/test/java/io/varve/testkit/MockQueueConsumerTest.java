@@ -23,7 +23,7 @@ class MockQueueConsumerTest {
 
     @Test
     void shouldAcceptRetryAndDeadLetterAsAListeningWorkerDoes() {
-        queue.deliveryLimit(3);
+        queue.deliveryLimit(3).backoff(Duration.ZERO);
         List.of("good", "flaky", "broken", "invalid").forEach(value -> queue.add("jobs", null, value));
 
         int deliveries = queue.process(delivery -> {
@@ -101,6 +101,9 @@ class MockQueueConsumerTest {
                     throw new NoClassDefFoundError("Mailer");
                 }))
                 .isInstanceOf(NoClassDefFoundError.class);
+
+        assertThat(queue.receive(1, Duration.ZERO)).as("during the back-off").isEmpty();
+        queue.advance(Duration.ofSeconds(1));
 
         assertThat(queue.receive(1, Duration.ZERO))
                 .extracting(Delivery::deliveryCount)

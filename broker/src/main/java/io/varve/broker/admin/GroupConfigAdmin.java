@@ -5,8 +5,10 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.command.CommandBody.AlterGroupConfigs;
 import io.varve.metadata.command.CommandBody.AlterGroupConfigs.Mode;
+import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.GroupConfigCatalog;
+import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.machine.FeatureLevels;
@@ -114,6 +116,7 @@ public final class GroupConfigAdmin {
         MetadataImage image = context.image().get();
         String group = change.group();
         FeatureLevels.queueRefusal(image) // Q23
+                .or(() -> levelRefusal(image, change))
                 .or(() -> GroupConfigCommands.refusal(image, change))
                 .ifPresent(refusal -> {
                     throw new BrokerException(AdminErrors.of(refusal));
@@ -135,6 +138,16 @@ public final class GroupConfigAdmin {
         }
         return checked.thenCompose(free -> context.controllerFor(caller).alterGroupConfigs(change))
                 .thenApply(done -> context.image().get().groupConfig(group));
+    }
+
+    /** The state machine would call a config of a later level unknown. */
+    private static Optional<MetadataError> levelRefusal(MetadataImage image, AlterGroupConfigs change) {
+        return change.changes().keySet().stream()
+                        .anyMatch(name -> GroupConfigCatalog.all().containsKey(name)
+                                && !GroupConfigCatalog.namesAt(image.featureLevel())
+                                        .contains(name))
+                ? FeatureLevels.below(image, FeatureRange.SAFE_DEFAULTS)
+                : Optional.empty();
     }
 
     /** Q22: leaders write dead letters with the cluster's permissions, so the caller's are checked here. */

@@ -202,7 +202,9 @@ final class CorePort implements QueuePort {
     @Override
     public void planCopy(String topic, List<DeadRecord> records, @Nullable DeadLetterBatch previous) {
         call(
-                () -> node.deadLetters.plan(partition, topic, records, previous),
+                () -> node.prepareDeadLetters
+                        .apply(partition, topic)
+                        .thenCompose(ready -> node.deadLetters.plan(partition, topic, records, previous)),
                 QueueCore::onCopyPlanned,
                 (open, error) -> open.onCopyFailed(error, false));
     }

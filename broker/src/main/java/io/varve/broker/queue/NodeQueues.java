@@ -28,11 +28,13 @@ import io.varve.queue.leader.LeaderCores;
 import io.varve.queue.leader.LeaderHost;
 import io.varve.queue.leader.OpenCore;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -76,6 +78,10 @@ public final class NodeQueues implements AutoCloseable {
     final Set<QueueSession> sessions = ConcurrentHashMap.newKeySet();
     final AtomicInteger unansweredAcks = new AtomicInteger();
     final AtomicLong slicersBytes = new AtomicLong();
+    /** Makes a dead-letter topic ready for the records of a partition. The broker sets it before any worker can attach. */
+    volatile BiFunction<QueuePartition, String, CompletableFuture<?>> prepareDeadLetters =
+            (partition, topic) -> CompletableFuture.completedFuture(null);
+
     private final Function<QueuePartition, QueueObserver> observers;
     private final AtomicBoolean isRecheckPosted = new AtomicBoolean();
     private final SkippedOffsets skipped = new SkippedOffsets(LOG::warn);
@@ -144,8 +150,10 @@ public final class NodeQueues implements AutoCloseable {
                 MetadataImage before = checked;
                 checked = image.get();
                 cores.recheck();
-                if (before.security() != checked.security()) {
-                    sessions.forEach(QueueSession::recheckAccess); // Q22
+                for (QueueSession session : sessions) {
+                    if (before.security() != checked.security() || session.readsDeadLetters) { // Q22, Q25
+                        session.recheckAccess();
+                    }
                 }
             });
         }
@@ -195,10 +203,7 @@ public final class NodeQueues implements AutoCloseable {
                         "queue " + ClientText.escaped(partition.queue(), NAME_CHARS_MAX) + ", " + topic.name() + "-"
                                 + partition.partition(),
                         leaderEpoch(topic, partition.partition()),
-                        QueueConfigs.settings(
-                                image.get().groupConfig(partition.queue()),
-                                topic,
-                                image.get().featureLevel()));
+                        QueueConfigs.settings(image.get(), partition.queue(), topic));
             } catch (BrokerException refusal) {
                 throw new CoordinatorException(refusal.error());
             }

@@ -20,6 +20,7 @@ public final class QueueOperations {
     public QueueOperations(NodeQueues node, QueueAdmin admin) {
         this.node = node;
         this.admin = admin;
+        node.prepareDeadLetters = admin::prepareDeadLetters;
     }
 
     public QueueAdmin admin() {

@@ -77,6 +77,9 @@ public final class QueueSession {
     private volatile Caller caller; // volatile: set by the connection, read by the loop
     private boolean isQuotaTimerSet; // confined to the loop
 
+    /** Whether it has attached to a topic whose configs decide on access too (Q25). Confined to the loop. */
+    boolean readsDeadLetters;
+
     QueueSession(NodeQueues node, Caller caller, String queue, Listener listener) {
         this.node = node;
         this.caller = caller;
@@ -112,6 +115,7 @@ public final class QueueSession {
         node.leaderEpoch(topic, partition);
         node.loop.post(() -> {
             worker.attach(key);
+            readsDeadLetters |= topic.acceptsDeadLetters();
             if (node.image.get().security() != security) { // The node may have rechecked before this event.
                 recheckAccess();
             }

@@ -4,7 +4,6 @@ package io.varve.broker.queue;
 import static io.varve.broker.fixture.Polling.soon;
 import static io.varve.metadata.image.GroupConfigCatalog.AUTO_OFFSET_RESET;
 import static io.varve.metadata.image.GroupConfigCatalog.DEAD_LETTER_TOPIC;
-import static io.varve.metadata.image.GroupConfigCatalog.ISOLATION_LEVEL;
 import static io.varve.metadata.image.GroupConfigCatalog.ORDER;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,6 +15,7 @@ import io.varve.broker.security.Caller;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.coordinator.v1.QueueHead;
 import io.varve.proto.internal.v1.OpenQueueStateRequest;
+import io.varve.proto.v1.DescribeQueuesRequest;
 import io.varve.queue.core.Ack;
 import io.varve.queue.core.QueuePartition;
 import io.varve.queue.core.QueueStatus;
@@ -123,13 +123,23 @@ class CorePortTest extends QueueFixture {
     }
 
     @Test
-    void shouldSkipAbortedRecordsAndMarkersAndWaitForOpenTransactions() {
+    void shouldSkipAbortedRecordsAndMarkersAndWaitForOpenTransactionsByDefault() {
         start();
-        configure(QUEUE, Map.of(ISOLATION_LEVEL, "read_committed", AUTO_OFFSET_RESET, "latest"));
+        configure(QUEUE, Map.of(AUTO_OFFSET_RESET, "latest"));
         TestProducer producer = new TestProducer(node, "billing");
         long committed = producer.send(0, 10);
         TestWorker worker = openWorker();
         assertThat(worker.fetch(1, Duration.ofMillis(30))).isEmpty();
+        var queue = DescribeQueuesRequest.newBuilder().addQueues(QUEUE).build();
+        assertThat(broker.broker
+                        .queues()
+                        .admin()
+                        .describeQueues(Caller.cluster(), queue)
+                        .join()
+                        .getQueues(0)
+                        .getPartitions(0)
+                        .getLag())
+                .isEqualTo(1);
 
         producer.end(true);
         producer.send(0, 10);

@@ -20,11 +20,14 @@ import static io.varve.proto.v1.Resource.RESOURCE_GROUP;
 import static io.varve.proto.v1.Resource.RESOURCE_TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.fixture.TestImage;
 import io.varve.broker.queue.TestWorker.Taken;
 import io.varve.broker.security.Caller;
+import io.varve.metadata.image.EntityType;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.GroupConfigCatalog;
+import io.varve.metadata.image.MetadataRecord.EntityConfigRecord;
 import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRemovedRecord;
 import io.varve.proto.Uuids;
@@ -39,6 +42,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class QueueSessionTest extends QueueFixture {
@@ -57,8 +61,26 @@ class QueueSessionTest extends QueueFixture {
     }
 
     @Test
+    void shouldPauseBeforeItDeliversAReleasedRecordAgain() {
+        start();
+        node.fill(0, 1, 10);
+        TestWorker worker = worker();
+        assertThat(worker.acknowledge(worker.fetch(1), Ack.Action.RELEASE)).isEmpty();
+
+        var settings = QueueConfigs.settings(
+                node.image.get(),
+                QUEUE,
+                node.image.get().topic(TestDataPlane.TOPIC).orElseThrow());
+
+        assertThat(settings.backoff().firstMillis()).isEqualTo(1_000);
+        assertThat(worker.fetch(1).deliveryCount()).isEqualTo(2);
+    }
+
+    @Test
     void shouldDeliverAgainOnlyWhatWasNotAccepted() {
         start();
+        var noPause = new TreeMap<>(Map.of("queue.default.queue.backoff.ms", "0"));
+        node.image.plus(new EntityConfigRecord(EntityType.CLUSTER, "", noPause));
         node.fill(0, 3, 10);
         TestWorker first = worker();
         assertThat(first.drain(1)).containsExactly(0L);

@@ -36,10 +36,7 @@ final class QueueAlter extends ReportCommand {
             description = "Set any config of the queue. May be repeated. varve queue describe --configs lists them.")
     private List<String> set = List.of();
 
-    @Option(
-            names = "--unset",
-            paramLabel = "KEY",
-            description = "Reset a config to the default of Kafka's share groups. May be repeated.")
+    @Option(names = "--unset", paramLabel = "KEY", description = "Reset a config to its default. May be repeated.")
     private List<String> unset = List.of();
 
     @Option(names = "--dry-run", description = "Validate the change without applying it.")

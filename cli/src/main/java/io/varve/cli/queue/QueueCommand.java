@@ -17,7 +17,8 @@ import picocli.CommandLine.Command;
             QueueReset.class,
             QueueDelete.class,
             QueueDead.class,
-            QueueRedrive.class
+            QueueRedrive.class,
+            QueueRemoveDead.class
         },
         footer = {"", "To take records from a queue, use `varve consume TOPIC --queue QUEUE`."})
 public final class QueueCommand extends ParentCommand {}

@@ -50,7 +50,7 @@ final class QueueCreate extends ReportCommand {
 
     @Option(
             names = "--no-dead-letter-topic",
-            description = "Create no dead-letter topic. Rejected records are then discarded, and failed ones are"
+            description = "Discard dead records (queue.dead.letters=discard). Failed records are then"
                     + " retried without limit unless you set --max-deliveries.")
     private boolean noDeadLetterTopic;
 

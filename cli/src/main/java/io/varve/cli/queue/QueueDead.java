@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "dead",
         description = {
-            "List the dead letters of a queue that have not been redriven.",
+            "List the dead letters of a queue that have not been redriven or removed.",
             "Each row shows where the record came from and why it failed, with the beginning of its key and value."
                     + " JSON has the whole records. Listing changes nothing."
         },
@@ -63,14 +63,15 @@ final class QueueDead extends ReportCommand {
                     "add -o json");
         }
         AdminCalls calls = connect();
+        QueueDescription queue = QueueDescribe.describe(calls, name);
         DeadLetterListing.Request request = new DeadLetterListing.Request(
                 name,
-                deadLetterTopic(QueueDescribe.describe(calls, name)),
+                deadLetterTopic(queue),
                 since == null ? new Position.Beginning() : new Position.Time(since),
                 all ? Map.of() : redriven(calls),
                 limit,
                 output.json());
-        long listed = list(request, calls);
+        long listed = list(request, calls, !queue.getDeadLetterTopic().startsWith("dlq."));
         if (listed == limit) {
             note("stopped after " + Units.grouped(limit) + "; raise -n to list more");
         } else if (listed == 0 && !output.json()) {
@@ -80,13 +81,16 @@ final class QueueDead extends ReportCommand {
         return ExitStatus.OK.code();
     }
 
-    private long list(DeadLetterListing.Request request, AdminCalls calls) throws IOException {
+    private long list(DeadLetterListing.Request request, AdminCalls calls, boolean isNamed) throws IOException {
         try {
             return new DeadLetterListing(console(), request).run(connection, calls.client());
         } catch (CompletionException e) {
             CommandFailure failure = Failures.of(e);
             if (failure.status() != ExitStatus.NOT_FOUND) {
                 throw failure;
+            }
+            if (!isNamed) {
+                return 0; // The default topic is created for the first dead record.
             }
             throw failure.withMessage("the dead-letter topic " + request.topic() + " of queue " + AclWords.shell(name)
                             + " does not exist")
@@ -103,8 +107,8 @@ final class QueueDead extends ReportCommand {
                     "NO_DEAD_LETTER_TOPIC",
                     // A node leaves out the name of a topic that the caller may not describe.
                     "queue " + AclWords.shell(name)
-                            + " has no dead-letter topic and discards dead records, or you may not describe that topic",
-                    "set one with varve queue alter " + AclWords.shell(name) + " --dead-letter-topic TOPIC");
+                            + " discards dead records, or you may not describe its dead-letter topic",
+                    "keep them with varve queue alter " + AclWords.shell(name) + " --unset queue.dead.letters");
         }
         return queue.getDeadLetterTopic();
     }

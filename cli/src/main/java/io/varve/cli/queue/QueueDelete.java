@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
         aliases = "rm",
         description = {
             "Delete queues with their configs and their progress.",
-            "A queue that has workers cannot be deleted. Its topics and its dead-letter topic are kept."
+            "A queue that has workers cannot be deleted. Its topics and its dead letters are kept."
         },
         footer = {
             "  varve queue delete mailers",

@@ -25,9 +25,10 @@ import picocli.CommandLine.Parameters;
         name = "redrive",
         description = {
             "Deliver the dead letters of a queue again.",
-            "The original records become available again, with no failures and for this queue only. Without"
-                    + " --execute, the command only counts them. The next redrive continues where this one ends."
-                    + " The exit code is 7 if it skipped dead letters that are unreadable or have no original record."
+            "The original records become available again, with no failures and for this queue only. If an original"
+                    + " is gone, its copy is produced to the same topic, where every reader sees it. Without --execute, the"
+                    + " command only counts them. The next redrive continues where this one ends. The exit code is 7 if it"
+                    + " skipped dead letters that are unreadable or cannot be produced; they are kept."
         },
         footer = {
             "  # Count the dead letters, then redrive them.",
@@ -44,14 +45,15 @@ final class QueueRedrive extends ReportCommand {
             paramLabel = "TIME",
             converter = SinceOption.class,
             description = "Redrive only records that died after this time, such as 1h or 2026-01-31T12:00:00Z. Later"
-                    + " redrives do not return to the older ones.")
+                    + " redrives do not return to the older ones, which are kept.")
     private @Nullable Instant since;
 
     @Option(
             names = "--to",
             paramLabel = "TOPIC",
-            description = "If retention has deleted an original record, produce its dead letter to this topic, where"
-                    + " every reader sees it (default: skip it).")
+            description =
+                    "If an original record is gone, produce its copy to this topic (default: the original's topic,"
+                            + " if the queue still reads it, it is not compacted, and you may write to it).")
     private String to = "";
 
     @Option(names = "--execute", description = "Redrive the dead letters (default: only count them).")
@@ -122,7 +124,11 @@ final class QueueRedrive extends ReportCommand {
                 + deadLetters(total.getRedriven()) + " from " + total.getDeadLetterTopic() + "\n");
         if (total.getProduced() > 0) {
             text.append((isDone ? "produced " : "would produce ") + deadLetters(total.getProduced())
-                    + " without an original record to " + request.getToTopic() + "\n");
+                    + " without an original record to "
+                    + (request.getToTopic().isEmpty()
+                            ? "the original topic, for all its readers"
+                            : request.getToTopic())
+                    + "\n");
         }
         if (total.getGone() > 0) {
             text.append(skipped + deadLetters(total.getGone()) + " without an original record"

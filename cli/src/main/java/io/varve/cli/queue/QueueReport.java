@@ -120,7 +120,7 @@ final class QueueReport {
         }
         long discarded = sum(partitions, partition -> partition.getTotals().getDiscarded());
         if (discarded > 0) {
-            text.append("Dead records discarded for lack of a dead-letter topic: " + Units.grouped(discarded) + "\n");
+            text.append("Dead records discarded: " + Units.grouped(discarded) + "\n");
         }
         long expired = sum(partitions, partition -> partition.getTotals().getExpired());
         if (expired > 0) {

@@ -136,7 +136,9 @@ class DeadLetters extends Component {
       const records = letters.map((one) => one.record);
       while (await decodeSome(records, ["value"])) this.forceUpdate();
     } catch (error) {
-      this.setState({ error });
+      // The default topic does not exist before the first record has died.
+      const isDue = error.reason === "ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION" && this.props.topic.startsWith("dlq.");
+      this.setState(isDue ? { letters: [], error: null } : { error });
     }
   }
 

@@ -11,8 +11,10 @@ const letters = (number) => counted(number, "dead letter");
 
 /** The current ends of the dead-letter topic. The preview and the redrive both stop there. */
 async function currentPositions(request) {
-  const { deadLetterTopic } = await call("Redrive", { ...request, dryRun: true, maxRecords: 1 });
-  const reader = new Reader({ topic: deadLetterTopic });
+  const first = await call("Redrive", { ...request, dryRun: true, maxRecords: 1 });
+  // The default topic does not exist before the first record has died.
+  if (["redriven", "produced", "gone", "skipped", "remaining"].every((name) => !Number(first[name]))) return [];
+  const reader = new Reader({ topic: first.deadLetterTopic });
   const ends = await reader.offsets(await reader.partitions(), { end: true });
   return ends.map((end) => ({ partition: end.partition, endOffset: only([end]).offset }));
 }
@@ -45,10 +47,10 @@ export const redrive = ({ queue }) => ({
     columns(
       hinted(
         field("Only those that died since", { name: "since", placeholder: "any time" }),
-        "Such as 1h or 2026-01-31 12:00 (UTC). Later redrives do not return to older ones.",
+        "Such as 1h or 2026-01-31 12:00 (UTC). Older ones are kept, but later redrives do not return to them.",
       ),
       hinted(
-        field("Topic for copies", { name: "to", placeholder: "none" }),
+        field("Topic for copies", { name: "to", placeholder: "the original topic" }),
         "It receives the dead letters whose original records have been deleted.",
       ),
     ),
@@ -62,7 +64,8 @@ export const redrive = ({ queue }) => ({
     const isBlocked = redriven + produced === 0;
     const content = [
       h("p", null, `${letters(redriven)} from ${deadLetterTopic} will be redriven.`),
-      produced > 0 && h("p", null, `${letters(produced)} will be copied to ${request.toTopic}.`),
+      produced > 0 &&
+        h("p", null, `${letters(produced)} will be copied to ${request.toTopic || "the original topic, for all its readers"}.`),
       gone > 0 &&
         warning(`${letters(gone)} without an original record will be skipped, unless you name a topic for copies.`),
       skipped > 0 &&

@@ -42,6 +42,21 @@ class QueuesIT {
     }
 
     @Test
+    void shouldKeepTheDeadLettersOfAQueueThatAWorkerCreatedUntilTheirRemovalIsConfirmed() throws IOException {
+        prepare("topic create bills");
+        prepare("produce bills first");
+        text("consume bills --queue billers");
+        assertThat(text("queue dead billers")).contains("no dead letters");
+        prepare("produce bills second");
+        varve.run("consume", "bills", "--queue", "billers", "--exec", "exit 65");
+        await().atMost(TIMEOUT).until(() -> text("queue dead billers").contains("second"));
+
+        assertThat(varve.run("queue", "remove-dead", "billers").exitCode()).isEqualTo(2);
+        assertThat(text("queue remove-dead billers -y")).isEqualTo("removed 1 dead letter from dlq.billers\n");
+        assertThat(text("queue dead billers --all")).contains("no dead letters");
+    }
+
+    @Test
     void shouldLeaveWhatItDoesNotPrintAndReplayAfterAReset() throws IOException {
         prepare("topic create jobs");
         inProcess.feed("a\nb\nc\n".getBytes(StandardCharsets.UTF_8), "produce", "jobs");

@@ -22,6 +22,7 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.SharePartitionOffsetInfo;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -101,7 +102,13 @@ class KafkaShareConsumerIT {
                     .containsExactlyInAnyOrder(
                             "accept#1", "release#1", "release#2", "release#3", "reject#1", "renew#1", "renew#1");
             assertThat(consumer.acquisitionLockTimeoutMs()).contains(30_000);
-            assertOffset(root, 4, 0);
+            await().atMost(TIMEOUT).untilAsserted(() -> assertOffset(root, 4, 0));
+            var dead = new TopicPartition("dlq." + GROUP, 0);
+            assertThat(root.listOffsets(Map.of(dead, OffsetSpec.latest()))
+                            .partitionResult(dead)
+                            .get()
+                            .offset())
+                    .isEqualTo(2);
             assertThatThrownBy(() -> reset(root, 1)).hasCauseInstanceOf(GroupNotEmptyException.class);
         }
     }

@@ -12,6 +12,7 @@ import io.varve.metadata.topic.TopicLimits;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -22,6 +23,9 @@ public final class ClusterConfigCatalog {
 
     /** The prefix that precedes the name of a topic config, as in a node's settings. */
     public static final String TOPIC_DEFAULT = "topic.default.";
+
+    /** The prefix that precedes the name of a queue config. */
+    public static final String QUEUE_DEFAULT = "queue.default.";
 
     public static final String NUM_PARTITIONS = "num.partitions";
     public static final String REPLICATION_FACTOR = "default.replication.factor";
@@ -81,7 +85,7 @@ public final class ClusterConfigCatalog {
 
     private static SortedMap<String, ClusterConfigKey> keys() {
         var keys = new TreeMap<String, ClusterConfigKey>();
-        Stream.of(topicDefaults(), topicSizes(), nodeKeys(), healingKeys(), backupKeys(), guardKeys())
+        Stream.of(topicDefaults(), queueDefaults(), topicSizes(), nodeKeys(), healingKeys(), backupKeys(), guardKeys())
                 .flatMap(List::stream)
                 .forEach(key -> keys.put(key.name(), key));
         return Collections.unmodifiableSortedMap(keys);
@@ -99,6 +103,22 @@ public final class ClusterConfigCatalog {
                             false,
                             NEW_TOPICS);
                 })
+                .toList();
+    }
+
+    private static List<ClusterConfigKey> queueDefaults() {
+        return Stream.of(
+                        GroupConfigCatalog.BACKOFF_MS,
+                        GroupConfigCatalog.BACKOFF_MAX_MS,
+                        GroupConfigCatalog.ISOLATION_LEVEL)
+                .map(name -> Objects.requireNonNull(GroupConfigCatalog.all().get(name)))
+                .map(config -> ofCluster(
+                        QUEUE_DEFAULT + config.name(),
+                        config.kind(),
+                        config.defaultValue(),
+                        "at once",
+                        "The value of " + config.name()
+                                + " for queues that do not set it, such as those of Kafka's share consumers."))
                 .toList();
     }
 

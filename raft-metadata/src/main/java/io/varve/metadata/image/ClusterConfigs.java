@@ -50,12 +50,14 @@ public record ClusterConfigs(EntityConfigs entities) {
 
     /** Returns the defaults that are set for new topics, by the name of the topic config. */
     public Map<String, String> topicDefaults() {
+        return defaults(ClusterConfigCatalog.TOPIC_DEFAULT);
+    }
+
+    Map<String, String> defaults(String prefix) {
         Map<String, String> defaults = new TreeMap<>();
         for (String name : entities.cluster().keySet()) {
-            if (name.startsWith(ClusterConfigCatalog.TOPIC_DEFAULT)) {
-                stored(CLUSTER, name)
-                        .ifPresent(value ->
-                                defaults.put(name.substring(ClusterConfigCatalog.TOPIC_DEFAULT.length()), value));
+            if (name.startsWith(prefix)) {
+                stored(CLUSTER, name).ifPresent(value -> defaults.put(name.substring(prefix.length()), value));
             }
         }
         return defaults;

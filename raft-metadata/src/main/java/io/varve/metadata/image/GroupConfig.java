@@ -16,10 +16,10 @@ import java.util.TreeMap;
  */
 public record GroupConfig(SortedMap<String, String> values) {
 
-    /** The configs of a group that has set none, which are Kafka's defaults for delivery. */
+    /** The configs of a group that has set none. */
     public static final GroupConfig DEFAULT = of(Map.of());
 
-    /** The configs of a queue that a native worker creates. With them, no record is ever skipped or discarded unless the user asks for it. */
+    /** The configs of a queue that a native worker creates. Some repeat the defaults, because nodes below level 15 may have others. */
     public static final GroupConfig NATIVE_DEFAULTS = of(Map.of(
             GroupConfigCatalog.AUTO_OFFSET_RESET, GroupConfigCatalog.EARLIEST,
             GroupConfigCatalog.DELIVERY_COUNT_LIMIT, "0",
@@ -28,6 +28,13 @@ public record GroupConfig(SortedMap<String, String> values) {
             GroupConfigCatalog.DEAD_LETTER_COPY_RECORD, "true",
             GroupConfigCatalog.BACKOFF_MS, "1000",
             GroupConfigCatalog.BACKOFF_MAX_MS, "300000"));
+
+    /** Kafka's defaults, where they differ. Releases below level 15 had them too. */
+    public static final Map<String, String> KAFKA_DEFAULTS = Map.of(
+            GroupConfigCatalog.ISOLATION_LEVEL, "read_uncommitted",
+            GroupConfigCatalog.DEAD_LETTER_COPY_RECORD, "false",
+            GroupConfigCatalog.BACKOFF_MS, "0",
+            GroupConfigCatalog.BACKOFF_MAX_MS, "0");
 
     public GroupConfig {
         values = Collections.unmodifiableSortedMap(new TreeMap<>(values));
@@ -45,6 +52,26 @@ public record GroupConfig(SortedMap<String, String> values) {
         }
         values.putAll(chosen);
         return new GroupConfig(values);
+    }
+
+    /**
+     * Returns the configs to restore from a checkpoint, which lists every config. One that was written below level 15 does not say which were chosen,
+     * but only a queue with Kafka's defaults has no longest back-off.
+     */
+    public static SortedMap<String, String> restored(Map<String, String> saved) {
+        var values = new TreeMap<>(saved);
+        if (!saved.containsKey(GroupConfigCatalog.DEAD_LETTERS)
+                && "0".equals(saved.get(GroupConfigCatalog.BACKOFF_MAX_MS))) {
+            KAFKA_DEFAULTS.forEach(values::remove);
+        }
+        return values;
+    }
+
+    /** Returns these configs, and the cluster's defaults for those that are not set. */
+    public GroupConfig withDefaultsOf(MetadataImage image) {
+        var all = new TreeMap<>(ClusterConfigs.of(image).defaults(ClusterConfigCatalog.QUEUE_DEFAULT));
+        all.putAll(values);
+        return new GroupConfig(all);
     }
 
     /** Returns the value that is set, or else the default. */
@@ -105,6 +132,11 @@ public record GroupConfig(SortedMap<String, String> values) {
         return isOrdered() || value(GroupConfigCatalog.LOCKS).equals("stored");
     }
 
+    public boolean discardsDeadRecords() {
+        return value(GroupConfigCatalog.DEAD_LETTERS).equals(GroupConfigCatalog.DISCARD);
+    }
+
+    /** Returns the dead-letter topic that was named. {@link DeadLetterTopics#of} returns the one in effect. */
     public Optional<String> deadLetterTopic() {
         return Optional.of(value(GroupConfigCatalog.DEAD_LETTER_TOPIC)).filter(name -> !name.isEmpty());
     }

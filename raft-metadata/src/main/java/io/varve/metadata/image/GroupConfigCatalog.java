@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -30,6 +31,7 @@ public final class GroupConfigCatalog {
     public static final String AUTO_OFFSET_RESET = "share.auto.offset.reset";
     public static final String BACKOFF_MAX_MS = "queue.backoff.max.ms";
     public static final String BACKOFF_MS = "queue.backoff.ms";
+    public static final String DEAD_LETTERS = "queue.dead.letters";
     public static final String DEAD_LETTER_COPY_RECORD = "errors.deadletterqueue.copy.record.enable";
     public static final String DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
     public static final String DELIVERY_COUNT_LIMIT = "share.delivery.count.limit";
@@ -48,12 +50,16 @@ public final class GroupConfigCatalog {
 
     public static final int MAX_GROUP_ID_LENGTH = 255;
 
+    public static final String DISCARD = "discard";
+
     static final String EARLIEST = "earliest";
     private static final String LATEST = "latest";
     private static final String BY_DURATION = "by_duration:";
     private static final int RESET_LENGTH_MAX = 64;
     private static final Duration LOOK_BACK_MAX = Duration.ofDays(100 * 365);
     private static final SortedMap<String, TopicConfigKey> KEYS = keys();
+
+    private static final Set<String> FROM_SAFE_DEFAULTS = Set.of(DEAD_LETTERS);
 
     private GroupConfigCatalog() {}
 
@@ -82,7 +88,7 @@ public final class GroupConfigCatalog {
                                 + " (by_duration:PT1H). Partitions that are added later are read from their start."),
                 words(
                         ISOLATION_LEVEL,
-                        List.of("read_uncommitted", "read_committed"),
+                        List.of("read_committed", "read_uncommitted"),
                         "Which transactional records are delivered. With 'read_committed', the queue waits for the end"
                                 + " of a transaction and skips the records of aborted ones."));
     }
@@ -129,18 +135,22 @@ public final class GroupConfigCatalog {
                         DELIVERY_COUNT_LIMIT,
                         new WholeNumber(0, Short.MAX_VALUE),
                         5,
-                        "The number of failed deliveries after which a record goes to the dead-letter topic, or is"
-                                + " discarded if there is none. The value 0 means no limit."),
+                        "The number of failed deliveries after which a record is dead. The value 0 means no limit."),
+                words(
+                        DEAD_LETTERS,
+                        List.of("keep", DISCARD),
+                        "What becomes of the records that were rejected or have reached the delivery limit. With 'keep', they"
+                                + " are copied to the dead-letter topic. It needs feature level 15."),
                 number(
                         BACKOFF_MS,
                         delays,
-                        0,
+                        1000,
                         "The delay before a record is delivered again after its first failure. The delay doubles with"
                                 + " each further failure, up to queue.backoff.max.ms."),
                 number(
                         BACKOFF_MAX_MS,
                         delays,
-                        0,
+                        300_000,
                         "The longest delay between two deliveries of a record. If it is below queue.backoff.ms, every"
                                 + " delay is queue.backoff.ms."),
                 new TopicConfigKey(
@@ -150,10 +160,10 @@ public final class GroupConfigCatalog {
                         false,
                         "The topic that receives the records that were rejected or have reached the delivery limit. It"
                                 + " must enable the topic config errors.deadletterqueue.group.enable. If the name is empty,"
-                                + " such records are discarded."),
+                                + " it is dlq.QUEUE, which is created for the first dead record."),
                 words(
                         DEAD_LETTER_COPY_RECORD,
-                        List.of("false", "true"),
+                        List.of("true", "false"),
                         "Whether a dead letter contains the key, value and headers of the original record. If false, it"
                                 + " has only the headers that identify the original."));
     }
@@ -197,6 +207,13 @@ public final class GroupConfigCatalog {
         return KEYS;
     }
 
+    /** Returns the names of the configs that a cluster at this feature level accepts. */
+    public static List<String> namesAt(int featureLevel) {
+        return KEYS.keySet().stream()
+                .filter(name -> featureLevel >= FeatureRange.SAFE_DEFAULTS || !FROM_SAFE_DEFAULTS.contains(name))
+                .toList();
+    }
+
     /** Returns the value as it is stored: a time as milliseconds, and a word in lower case. An invalid value remains invalid. */
     public static String plain(String name, String value) {
         var key = KEYS.get(name);
@@ -212,11 +229,11 @@ public final class GroupConfigCatalog {
     }
 
     /** Returns what is wrong with these configs of one group, one sentence each. */
-    public static List<String> problems(Map<String, String> configs) {
+    public static List<String> problems(int featureLevel, Map<String, String> configs) {
         var problems = new ArrayList<String>();
         new TreeMap<>(configs).forEach((name, value) -> {
-            var key = KEYS.get(name);
-            (key == null ? Optional.of(unknown(name)) : key.problem(value)).ifPresent(problems::add);
+            var key = namesAt(featureLevel).contains(name) ? KEYS.get(name) : null;
+            (key == null ? Optional.of(unknown(featureLevel, name)) : key.problem(value)).ifPresent(problems::add);
         });
         if (problems.isEmpty()) {
             long heartbeat = Long.parseLong(value(configs, HEARTBEAT_INTERVAL_MS));
@@ -225,23 +242,28 @@ public final class GroupConfigCatalog {
                 problems.add(HEARTBEAT_INTERVAL_MS + " = " + heartbeat + " must be below " + SESSION_TIMEOUT_MS + " = "
                         + session);
             }
+            if (DISCARD.equals(configs.get(DEAD_LETTERS))
+                    && !value(configs, DEAD_LETTER_TOPIC).isEmpty()) {
+                problems.add(DEAD_LETTERS + " = " + DISCARD + " cannot be combined with " + DEAD_LETTER_TOPIC
+                        + ", so unset one of them");
+            }
         }
         return problems;
     }
 
     /** Returns the message for an unknown config, which suggests the most similar name. */
-    public static String unknown(String name) {
+    public static String unknown(int featureLevel, String name) {
         if (name.startsWith("consumer.") || name.startsWith("streams.")) {
             return "group config \"" + name + "\" is not supported, because only queues (share groups) have configs";
         }
         return "unknown group config \"" + name + "\", the nearest is \""
-                + TopicConfigCatalog.nearest(KEYS.keySet(), name) + "\"";
+                + TopicConfigCatalog.nearest(namesAt(featureLevel), name) + "\"";
     }
 
     static String value(Map<String, String> configs, String name) {
         var key = KEYS.get(name);
         if (key == null) {
-            throw new IllegalArgumentException(unknown(name));
+            throw new IllegalArgumentException(unknown(FeatureRange.SUPPORTED.max(), name));
         }
         return configs.getOrDefault(name, key.defaultValue());
     }

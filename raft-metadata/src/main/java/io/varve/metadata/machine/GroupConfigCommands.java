@@ -52,10 +52,11 @@ public final class GroupConfigCommands {
                     "choose another name"));
         }
         var values = values(image, c);
-        List<String> problems = new ArrayList<>(GroupConfigCatalog.problems(values));
+        List<String> problems = new ArrayList<>(GroupConfigCatalog.problems(image.featureLevel(), values));
         c.changes().forEach((name, value) -> {
-            if (value.isEmpty() && !GroupConfigCatalog.all().containsKey(name)) {
-                problems.add(GroupConfigCatalog.unknown(name));
+            if (value.isEmpty()
+                    && !GroupConfigCatalog.namesAt(image.featureLevel()).contains(name)) {
+                problems.add(GroupConfigCatalog.unknown(image.featureLevel(), name));
             }
         });
         if (!problems.isEmpty()) {

@@ -66,7 +66,9 @@ public final class ImageInvariants {
         if (image.groupConfigs().size() > GroupConfigCatalog.MAX_GROUPS) {
             return Optional.of(image.groupConfigs().size() + " groups have configs");
         }
-        return GroupConfigCatalog.problems(image.groupConfig(group).values()).stream()
+        return GroupConfigCatalog.problems(
+                        image.featureLevel(), image.groupConfig(group).values())
+                .stream()
                 .map(problem -> "group " + group + ": " + problem)
                 .findFirst();
     }

@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.topic;
 
+import io.varve.metadata.image.DeadLetterTopics;
 import io.varve.metadata.image.EntityType;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.v1.ErrorReason;
 import java.util.HashMap;
+import java.util.IntSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Limits the partitions of all topics whose names begin with a prefix. A cap is the entity config {@link #MAX_PARTITIONS} of its prefix. The
@@ -39,21 +42,25 @@ public final class PartitionCaps {
                 : OptionalInt.empty();
     }
 
-    /** Counts the topics under a prefix, except internal ones. */
+    /** Counts the topics under a prefix, except internal ones, and the dead-letter topics whose first source is under it (Q25). */
     public static Use use(MetadataImage image, String prefix) {
-        int topics = 0;
-        int partitions = 0;
+        Stream<TopicImage> deadLetters = under(image, DeadLetterTopics.PREFIX)
+                .filter(topic -> !topic.name().startsWith(prefix)
+                        && DeadLetterTopics.sources(topic).stream()
+                                .limit(1)
+                                .anyMatch(source -> source.startsWith(prefix)));
+        IntSummaryStatistics sizes = Stream.concat(under(image, prefix), deadLetters)
+                .mapToInt(topic -> topic.partitions().size())
+                .summaryStatistics();
+        return new Use((int) sizes.getCount(), (int) sizes.getSum());
+    }
+
+    private static Stream<TopicImage> under(MetadataImage image, String prefix) {
         var names = image.topics().names();
-        for (String name = names.ceilingKey(prefix);
-                name != null && name.startsWith(prefix);
-                name = names.higherKey(name)) {
-            TopicImage topic = image.topic(name).orElseThrow();
-            if (!topic.internal()) {
-                topics++;
-                partitions += topic.partitions().size();
-            }
-        }
-        return new Use(topics, partitions);
+        return Stream.iterate(
+                        names.ceilingKey(prefix), name -> name != null && name.startsWith(prefix), names::higherKey)
+                .map(name -> image.topic(name).orElseThrow())
+                .filter(topic -> !topic.internal());
     }
 
     /** Returns why a topic cannot gain this many partitions; empty if every cap that covers it has room for them. */

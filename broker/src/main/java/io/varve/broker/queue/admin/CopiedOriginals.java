@@ -3,9 +3,11 @@ package io.varve.broker.queue.admin;
 
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.ReadSession;
+import io.varve.broker.data.TopicAccess;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.TopicImage;
+import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.StoredQueuePartition;
 import io.varve.proto.v1.ErrorReason;
@@ -31,17 +33,21 @@ record CopiedOriginals(QueueCluster cluster, DataPlane data, Caller caller, List
     private static final Set<ErrorReason> GONE =
             Set.of(ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE, ErrorReason.ERROR_REASON_CORRUPT_MESSAGE);
 
-    boolean isForeign(StoredDeadLetter letter) {
-        return cluster.image().topic(letter.original().topicId()).isEmpty();
+    /** Whether only a read shows if the original exists: its topic's id is unknown, or compaction may have removed it. */
+    boolean isUncertain(StoredDeadLetter letter) {
+        return cluster.image()
+                .topic(letter.original().topicId())
+                .map(TopicConfigCatalog::isCompacted)
+                .orElse(true);
     }
 
-    /** Returns the same letters, with the local topic's id in those whose original was found. It holds one original at a time. */
+    /** Returns the same letters, with the local topic's id in those whose original was found, and no id in the others. It holds one original at a time. */
     CompletableFuture<List<StoredDeadLetter>> resolve(List<StoredDeadLetter> letters) {
         List<StoredDeadLetter> resolved = new ArrayList<>();
         CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
         for (StoredDeadLetter letter : letters) {
             done = done.thenCompose(
-                            previous -> isForeign(letter) ? find(letter) : CompletableFuture.completedFuture(letter))
+                            previous -> isUncertain(letter) ? find(letter) : CompletableFuture.completedFuture(letter))
                     .thenAccept(resolved::add);
         }
         return done.thenApply(all -> resolved);
@@ -50,8 +56,11 @@ record CopiedOriginals(QueueCluster cluster, DataPlane data, Caller caller, List
     private CompletableFuture<StoredDeadLetter> find(StoredDeadLetter letter) {
         QueuePartition old = letter.original();
         List<TopicImage> topics = cluster.topics(stored);
-        Optional<TopicImage> copy =
-                topics.stream().filter(one -> isCopyOf(one, old.topicId())).findFirst();
+        Optional<TopicImage> copy = cluster.image()
+                .topic(old.topicId())
+                .or(() -> topics.stream()
+                        .filter(one -> isCopyOf(one, old.topicId()))
+                        .findFirst());
         TopicImage topic = copy.or(() -> topics.stream()
                         .filter(one -> letter.hasCopy() && one.name().equals(letter.originalTopic()))
                         .findFirst())
@@ -78,7 +87,10 @@ record CopiedOriginals(QueueCluster cluster, DataPlane data, Caller caller, List
                     }
                     return failure == null && read.getRecordsList().stream().anyMatch(letter::describes)
                             ? new StoredDeadLetter(letter.record(), local, letter.originalOffset())
-                            : letter;
+                            : new StoredDeadLetter(
+                                    letter.record(),
+                                    new QueuePartition(old.queue(), TopicAccess.NO_ID, old.partition()),
+                                    letter.originalOffset());
                 });
     }
 

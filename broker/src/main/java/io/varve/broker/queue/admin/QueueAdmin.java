@@ -14,6 +14,7 @@ import io.varve.broker.error.Futures;
 import io.varve.broker.group.GroupOperations;
 import io.varve.broker.queue.state.QueueStateCalls;
 import io.varve.broker.security.Caller;
+import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.TopicImage;
@@ -32,9 +33,12 @@ import io.varve.proto.v1.ListQueuesResponse;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.RedriveRequest;
 import io.varve.proto.v1.RedriveResponse;
+import io.varve.proto.v1.RemoveDeadLettersRequest;
+import io.varve.proto.v1.RemoveDeadLettersResponse;
 import io.varve.proto.v1.ResetQueueRequest;
 import io.varve.proto.v1.ResetQueueResponse;
 import io.varve.proto.v1.Resource;
+import io.varve.queue.core.QueuePartition;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -56,6 +60,7 @@ public final class QueueAdmin {
     private final QueueCreation creation;
     private final QueueDescriptions descriptions;
     private final QueueResets resets;
+    private final DeadLetterRetention retention;
 
     public QueueAdmin(
             AdminContext context,
@@ -71,6 +76,7 @@ public final class QueueAdmin {
         this.creation = new QueueCreation(cluster, admin);
         this.descriptions = new QueueDescriptions(cluster);
         this.resets = new QueueResets(cluster, descriptions, configs);
+        this.retention = new DeadLetterRetention(cluster, data);
     }
 
     /** Returns the access of checkpoints to queues. It authorizes no caller, so a listener must not use it. */
@@ -106,6 +112,16 @@ public final class QueueAdmin {
                 });
     }
 
+    /** Precedes each batch of dead letters (Q25). It authorizes no caller. */
+    public CompletableFuture<?> prepareDeadLetters(QueuePartition partition, String topic) {
+        return creation.prepareDeadLetters(partition, topic);
+    }
+
+    /** The node calls this periodically, for the dead-letter topics that it leads (Q26). The future never fails. */
+    public CompletableFuture<Void> expireDeadLetters() {
+        return retention.expire();
+    }
+
     public CompletableFuture<CreateQueueResponse> createQueue(Caller caller, CreateQueueRequest request) {
         return run(caller, request, List.of(request.getQueue()), () -> creation.create(caller, request));
     }
@@ -118,12 +134,12 @@ public final class QueueAdmin {
                     : cluster.existing(caller, queue);
             return exists.thenCompose(any -> alterConfigs(caller, request))
                     .thenApply(config -> AlterQueueResponse.newBuilder()
-                            .addAllConfigs(QueueDescriptions.entries(config))
+                            .addAllConfigs(QueueDescriptions.entries(cluster.image(), config))
                             .build());
         });
     }
 
-    /** A queue that loses its dead-letter topic must not discard records at a delivery limit that nobody has chosen. */
+    /** A dead-letter topic and the choice to discard replace each other. Below level 15, a queue can lose its dead-letter topic. It must not discard records at a delivery limit that nobody has chosen. */
     private CompletableFuture<GroupConfig> alterConfigs(Caller caller, AlterQueueRequest request) {
         Map<String, String> set = new HashMap<>(request.getSetMap());
         List<String> unset = new ArrayList<>(request.getUnsetList());
@@ -131,7 +147,16 @@ public final class QueueAdmin {
         Map<String, String> after = new HashMap<>(before.values());
         unset.forEach(after::remove);
         set.forEach((name, value) -> after.put(name, GroupConfigCatalog.plain(name, value)));
-        if (before.deadLetterTopic().isPresent()
+        if (before.discardsDeadRecords()
+                && !set.containsKey(GroupConfigCatalog.DEAD_LETTERS)
+                && GroupConfig.of(after).deadLetterTopic().isPresent()) {
+            unset.add(GroupConfigCatalog.DEAD_LETTERS);
+        } else if (GroupConfig.of(after).discardsDeadRecords()
+                && !set.containsKey(GroupConfigCatalog.DEAD_LETTER_TOPIC)) {
+            unset.add(GroupConfigCatalog.DEAD_LETTER_TOPIC);
+        }
+        if (cluster.image().featureLevel() < FeatureRange.SAFE_DEFAULTS
+                && before.deadLetterTopic().isPresent()
                 && GroupConfig.of(after).deadLetterTopic().isEmpty()
                 && !after.containsKey(GroupConfigCatalog.DELIVERY_COUNT_LIMIT)) {
             set.put(GroupConfigCatalog.DELIVERY_COUNT_LIMIT, "0");
@@ -198,6 +223,22 @@ public final class QueueAdmin {
                 List.of(request.getQueue()),
                 () -> cluster.existing(caller, request.getQueue())
                         .thenCompose(stored -> new Redrive(cluster, data, caller, request, stored).run()));
+    }
+
+    public CompletableFuture<RemoveDeadLettersResponse> removeDeadLetters(
+            Caller caller, RemoveDeadLettersRequest request) {
+        var step = RedriveRequest.newBuilder()
+                .setQueue(request.getQueue())
+                .setDryRun(request.getDryRun())
+                .addAllPositions(request.getPositionsList())
+                .build();
+        return run(
+                caller,
+                request,
+                List.of(request.getQueue()),
+                () -> cluster.existing(caller, request.getQueue())
+                        .thenCompose(stored -> new Redrive(cluster, data, caller, step, stored)
+                                .remove(request.getBeforeMs(), retention)));
     }
 
     private <R> CompletableFuture<R> run(

@@ -100,9 +100,9 @@ public final class QueueCopies {
                         new GroupOffsets.Offset(start, "", start <= one.getLogStartOffset(), state.progress()));
             }
         }
-        GroupConfig config = cluster.image().groupConfig(name);
+        GroupConfig config = cluster.image().groupConfig(name).withDefaultsOf(cluster.image());
         SortedMap<String, String> configs = new TreeMap<>();
-        GroupConfigCatalog.all().keySet().forEach(key -> configs.put(key, config.value(key)));
+        GroupConfigCatalog.namesAt(cluster.image().featureLevel()).forEach(key -> configs.put(key, config.value(key)));
         return new GroupOffsets(name, true, hasWorkers, starts, configs, "");
     }
 
@@ -134,15 +134,19 @@ public final class QueueCopies {
 
     /** Creates a dead-letter topic as for a new queue. The future has false if the topic exists, and fails if it cannot be created. */
     public CompletableFuture<Boolean> createDeadLetterTopic(String name) {
-        return creation.createDeadLetterTopic(node(), name);
+        return creation.createDeadLetterTopic(node(), name, Map.of());
     }
 
-    /** The configs come first, because a queue with state and no configs would discard records at Kafka's delivery limit. */
+    /** The configs come first, so that no record is delivered under the defaults. */
     private CompletableFuture<String> write(OffsetCopy copy) {
         String queue = copy.group();
-        CompletableFuture<?> configured = copy.configs().isEmpty()
+        Map<String, String> configs = new TreeMap<>(copy.configs());
+        configs.keySet()
+                .retainAll(GroupConfigCatalog.namesAt(
+                        cluster.image().featureLevel())); // The source may be at a higher level.
+        CompletableFuture<?> configured = configs.isEmpty()
                 ? cluster.groups().requireNoConsumerGroup(queue)
-                : groupConfigs.alter(node(), queue, copy.configs(), List.of(), false);
+                : groupConfigs.alter(node(), queue, configs, List.of(), false);
         boolean canLoad = cluster.image().featureLevel() >= FeatureRange.CLUSTER_COPIES;
         var byProgress = copy.changes().stream()
                 .collect(Collectors.partitioningBy(

@@ -6,6 +6,7 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.peer.LeaderRouter;
 import io.varve.broker.security.Caller;
+import io.varve.metadata.image.DeadLetterTopics;
 import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.MetadataImage;
@@ -16,6 +17,7 @@ import io.varve.proto.internal.v1.AdministerQueueLeaderRequest;
 import io.varve.proto.internal.v1.StoredQueuePartition;
 import io.varve.proto.v1.ConfigEntry;
 import io.varve.proto.v1.Error;
+import io.varve.proto.v1.Isolation;
 import io.varve.proto.v1.ListQueuesResponse;
 import io.varve.proto.v1.OffsetQuery;
 import io.varve.proto.v1.OffsetResult;
@@ -78,7 +80,7 @@ record QueueDescriptions(QueueCluster cluster) {
                 .filter(caller::seesGroup)
                 .forEach(queue -> response.addQueues(QueueListing.newBuilder()
                         .setQueue(queue)
-                        .setDeadLetterTopic(deadLetterTopic(caller, image.groupConfig(queue)))
+                        .setDeadLetterTopic(deadLetterTopic(caller, queue))
                         .addAllTopics(withState.getOrDefault(queue, List.of()).stream()
                                 .flatMap(id -> image.topic(Uuids.fromBytes(id)).stream())
                                 .map(TopicImage::name)
@@ -88,15 +90,18 @@ record QueueDescriptions(QueueCluster cluster) {
         return response;
     }
 
-    private static String deadLetterTopic(Caller caller, GroupConfig config) {
-        return config.deadLetterTopic().filter(caller::seesTopic).orElse("");
+    private String deadLetterTopic(Caller caller, String queue) {
+        return DeadLetterTopics.of(cluster.image(), queue)
+                .filter(caller::seesTopic)
+                .orElse("");
     }
 
-    static List<ConfigEntry> entries(GroupConfig config) {
-        return GroupConfigCatalog.all().keySet().stream()
+    static List<ConfigEntry> entries(MetadataImage image, GroupConfig config) {
+        GroupConfig effective = config.withDefaultsOf(image);
+        return GroupConfigCatalog.namesAt(image.featureLevel()).stream()
                 .map(name -> ConfigEntry.newBuilder()
                         .setName(name)
-                        .setValue(config.value(name))
+                        .setValue(effective.value(name))
                         .setIsDefault(!config.values().containsKey(name))
                         .build())
                 .toList();
@@ -114,11 +119,11 @@ record QueueDescriptions(QueueCluster cluster) {
                 .thenApply(partitions -> {
                     GroupConfig config = cluster.image().groupConfig(queue);
                     if (caller.sees(Operation.OPERATION_DESCRIBE_CONFIGS, Resource.RESOURCE_GROUP, queue)) {
-                        description.addAllConfigs(entries(config));
+                        description.addAllConfigs(entries(cluster.image(), config));
                     }
                     partitions.forEach(description::addPartitions);
                     return description
-                            .setDeadLetterTopic(deadLetterTopic(caller, config))
+                            .setDeadLetterTopic(deadLetterTopic(caller, queue))
                             .setCoordinator(cluster.states().coordinatorOf(queue))
                             .build();
                 })
@@ -143,7 +148,10 @@ record QueueDescriptions(QueueCluster cluster) {
                     all.add(asStored(topic, partition, known));
                     var query = QueueCluster.query(topic.name(), partition.partition());
                     queries.add(query.setBeginning(true).build());
-                    queries.add(query.setEnd(true).build());
+                    // The lag includes the records behind an open transaction.
+                    queries.add(query.setEnd(true)
+                            .setIsolation(Isolation.ISOLATION_READ_UNCOMMITTED)
+                            .build());
                 }
             }
         }

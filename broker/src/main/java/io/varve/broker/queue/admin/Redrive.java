@@ -6,42 +6,44 @@ import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.ReadSession;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
+import io.varve.broker.queue.dead.DeadLetter;
+import io.varve.broker.queue.dead.DeadLetterAppends;
 import io.varve.broker.schema.RegistryTopic;
 import io.varve.broker.security.Caller;
+import io.varve.metadata.image.DeadLetterTopics;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
-import io.varve.proto.Uuids;
+import io.varve.metadata.topic.SchemaConfigs;
+import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.internal.v1.AdministerQueueLeaderRequest;
 import io.varve.proto.internal.v1.AdministerQueueLeaderResponse;
 import io.varve.proto.internal.v1.RedriveOffsets;
 import io.varve.proto.internal.v1.StoredQueuePartition;
 import io.varve.proto.v1.AppendRequest;
-import io.varve.proto.v1.CommitOffsetsRequest;
-import io.varve.proto.v1.CommittedOffset;
 import io.varve.proto.v1.ErrorReason;
-import io.varve.proto.v1.FetchOffsetsRequest;
 import io.varve.proto.v1.NewRecord;
 import io.varve.proto.v1.OffsetQuery;
 import io.varve.proto.v1.OffsetResult;
-import io.varve.proto.v1.OffsetToCommit;
 import io.varve.proto.v1.Operation;
-import io.varve.proto.v1.PartitionName;
 import io.varve.proto.v1.ReadRequest;
 import io.varve.proto.v1.ReadResponse;
 import io.varve.proto.v1.RedrivePosition;
 import io.varve.proto.v1.RedriveRequest;
 import io.varve.proto.v1.RedriveResponse;
+import io.varve.proto.v1.RemoveDeadLettersResponse;
 import io.varve.proto.v1.Resource;
 import io.varve.proto.v1.StoredRecord;
 import io.varve.queue.core.QueuePartition;
 import io.varve.queue.state.StateMessages;
 import io.varve.record.Murmur2;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -56,16 +58,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One call of {@code Redrive} (Q13). It reads once from the first partition of the dead-letter topic that has dead letters left, acts on them, and
+ * One call of {@code Redrive} (Q13), or of {@code RemoveDeadLetters}, which only counts them (Q26). It reads once from the first partition of the dead-letter topic that has dead letters left, acts on them, and
  * then commits its progress, so a failed call is repeated at least once. It checks the caller's ACLs itself, and acts as the node. <i>Its steps run
  * one after the other, on any thread.</i>
  */
 final class Redrive {
     private static final Logger LOG = LoggerFactory.getLogger(Redrive.class);
-    private static final String GROUP_SUFFIX = ".redrive";
+
     private static final int MAX_RECORDS = 10_000;
 
-    /** The most dead letters of another topic id in one call, because each costs a read. */
+    /** The most dead letters in one call whose originals must be read. */
     private static final int MAX_FOREIGN = 64;
 
     private static final int READ_BYTES = 2 << 20;
@@ -77,11 +79,15 @@ final class Redrive {
     private final Caller caller;
     private final Caller node;
     private final RedriveRequest request;
-    private final TopicImage deadLetters;
+    private final @Nullable TopicImage deadLetters; // null until the first record has died
+    private final List<TopicImage> sources;
     private final CopiedOriginals copied;
     private final @Nullable TopicImage target;
     private final List<RedrivePosition> left = new ArrayList<>();
     private final RedriveResponse.Builder response = RedriveResponse.newBuilder();
+    private List<DeadLetterProgress> progress = List.of();
+    private boolean isRemoval;
+    private long newestMillis;
 
     /** @throws BrokerException if the request is refused */
     Redrive(
@@ -100,21 +106,23 @@ final class Redrive {
             throw AdminErrors.invalid("max_records and since_ms must be 0 or more, but are " + request.getMaxRecords()
                     + " and " + request.getSinceMs());
         }
-        String name = cluster.image()
-                .groupConfig(request.getQueue())
-                .deadLetterTopic()
+        String name = DeadLetterTopics.of(cluster.image(), request.getQueue())
                 .orElseThrow(() -> new BrokerException(
                         ErrorReason.ERROR_REASON_INVALID_REQUEST,
                         "queue " + request.getQueue() + " has no dead-letter topic to redrive from",
                         "deliver records again with varve queue reset"));
-        this.deadLetters = topic(Operation.OPERATION_READ, name);
+        caller.require(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, name);
+        boolean isDue =
+                cluster.image().topic(name).isEmpty() && name.equals(DeadLetterTopics.defaultName(request.getQueue()));
+        this.deadLetters = isDue ? null : cluster.topic(name);
+        this.sources = cluster.topics(stored);
         this.target = request.getToTopic().isEmpty() ? null : topic(Operation.OPERATION_WRITE, request.getToTopic());
         if (target != null) {
             RegistryTopic.requireNotOwned(target);
         }
-        if (!request.getDryRun()) {
+        if (!request.getDryRun() && deadLetters != null) {
             requireOwned(deadLetters);
-            cluster.topics(stored).forEach(this::requireOwned);
+            sources.forEach(this::requireOwned);
         }
         response.setDeadLetterTopic(name);
     }
@@ -140,8 +148,38 @@ final class Redrive {
         return cluster.topic(name);
     }
 
+    private TopicImage deadLetters() {
+        return Objects.requireNonNull(deadLetters);
+    }
+
+    private CompletableFuture<Void> step(long millis) {
+        return deadLetters == null
+                ? CompletableFuture.completedFuture(null)
+                : locate(millis)
+                        .thenCompose(located -> left.isEmpty() ? CompletableFuture.completedFuture(null) : advance());
+    }
+
+    CompletableFuture<RemoveDeadLettersResponse> remove(long beforeMillis, DeadLetterRetention retention) {
+        if (beforeMillis < 0) {
+            throw AdminErrors.invalid("before_ms must be 0 or more, but is " + beforeMillis);
+        }
+        isRemoval = true;
+        CompletableFuture<Void> done = step(beforeMillis);
+        if (deadLetters != null && !request.getDryRun()) {
+            for (int partition : wanted().keySet()) {
+                done = done.thenCompose(previous -> retention.trim(deadLetters(), partition, Long.MAX_VALUE));
+            }
+        }
+        return done.thenApply(trimmed -> RemoveDeadLettersResponse.newBuilder()
+                .setDeadLetterTopic(response.getDeadLetterTopic())
+                .setRemoved(response.getRedriven())
+                .setNewestMs(newestMillis)
+                .addAllNext(left)
+                .build());
+    }
+
     CompletableFuture<RedriveResponse> run() {
-        return locate().thenCompose(located -> left.isEmpty() ? CompletableFuture.completedFuture(null) : advance())
+        return step(request.getSinceMs())
                 .thenApply(done -> response.addAllNext(left)
                         .setRemaining(left.stream()
                                 .mapToLong(one -> one.getEndOffset() - one.getOffset())
@@ -151,31 +189,32 @@ final class Redrive {
 
     // ---- what is left
 
-    private CompletableFuture<Void> locate() {
+    /** @param millis the time at which a redrive begins, or a removal ends */
+    private CompletableFuture<Void> locate(long millis) {
         Map<Integer, RedrivePosition> wanted = wanted();
-        var fetch = FetchOffsetsRequest.newBuilder().setGroup(request.getQueue() + GROUP_SUFFIX);
         List<OffsetQuery> queries = new ArrayList<>();
         for (int partition : wanted.keySet()) {
-            fetch.addPartitions(
-                    PartitionName.newBuilder().setTopic(deadLetters.name()).setPartition(partition));
-            var query = QueueCluster.query(deadLetters.name(), partition);
+            var query = QueueCluster.query(deadLetters().name(), partition);
             queries.add(query.setBeginning(true).build());
             queries.add(query.setEnd(true).build());
-            queries.add(query.setTimestampMs(request.getSinceMs()).build());
+            queries.add(query.setTimestampMs(millis).build());
         }
-        return cluster.retrying(
-                        caller,
-                        () -> cluster.groups()
-                                .fetchOffsets(node, fetch.build())
-                                .thenApply(fetched -> requireAll(fetched.getOffsetsList())))
+        return DeadLetterProgress.fetch(cluster, node, request.getQueue(), deadLetters())
                 .thenAcceptBoth(cluster.findAll(caller, queries), (committed, found) -> {
-                    Iterator<CommittedOffset> progress = committed.iterator();
+                    progress = committed;
                     Iterator<OffsetResult> offsets = found.iterator();
                     for (RedrivePosition one : wanted.values()) {
+                        DeadLetterProgress before = committed.get(one.getPartition());
                         long start = Math.max(
-                                progress.next().getOffset(), offsets.next().getOffset());
+                                isRemoval ? before.keptOffset() : before.offset(),
+                                offsets.next().getOffset());
                         long end = Math.min(one.getEndOffset(), offsets.next().getOffset());
-                        addLeft(one.getPartition(), Math.max(start, one.getOffset()), end, offsets.next());
+                        OffsetResult time = offsets.next();
+                        addLeft(
+                                one.getPartition(),
+                                Math.max(start, one.getOffset()),
+                                isRemoval && millis > 0 ? Math.min(end, time.getOffset()) : end,
+                                time);
                     }
                 });
     }
@@ -183,18 +222,18 @@ final class Redrive {
     private Map<Integer, RedrivePosition> wanted() {
         Map<Integer, RedrivePosition> wanted = new TreeMap<>();
         for (RedrivePosition one : request.getPositionsList()) {
-            if (deadLetters.partition(one.getPartition()).isEmpty()) {
+            if (deadLetters().partition(one.getPartition()).isEmpty()) {
                 throw AdminErrors.invalid(
                         "the dead-letter topic %s has %d partitions, but a position names partition %d"
                                 .formatted(
-                                        deadLetters.name(),
-                                        deadLetters.partitions().size(),
+                                        deadLetters().name(),
+                                        deadLetters().partitions().size(),
                                         one.getPartition()));
             }
             wanted.put(one.getPartition(), one);
         }
         if (wanted.isEmpty()) {
-            deadLetters
+            deadLetters()
                     .partitions()
                     .forEach(one -> wanted.put(one.partition(), position(one.partition(), 0, Long.MAX_VALUE)));
         }
@@ -220,15 +259,6 @@ final class Redrive {
                 .build();
     }
 
-    private static List<CommittedOffset> requireAll(List<CommittedOffset> offsets) {
-        for (CommittedOffset one : offsets) {
-            if (one.hasError()) {
-                throw new BrokerException(one.getError());
-            }
-        }
-        return offsets;
-    }
-
     // ---- one read
 
     private CompletableFuture<Void> advance() {
@@ -236,7 +266,7 @@ final class Redrive {
         int maxRecords = request.getMaxRecords() == 0 ? MAX_RECORDS : Math.min(MAX_RECORDS, request.getMaxRecords());
         ReadSession session = data.reads(node, (why, othersWait) -> {});
         return session.read(ReadRequest.newBuilder()
-                        .setTopic(deadLetters.name())
+                        .setTopic(deadLetters().name())
                         .setPartition(at.getPartition())
                         .setOffset(at.getOffset())
                         .setMaxRecords(maxRecords)
@@ -248,8 +278,8 @@ final class Redrive {
                     if (next < at.getEndOffset()) {
                         left.add(0, position(at.getPartition(), next, at.getEndOffset()));
                     }
-                    return copied.resolve(letters(read, next))
-                            .thenCompose(this::redriveAll)
+                    List<StoredDeadLetter> letters = letters(read, next);
+                    return (isRemoval ? count(letters) : copied.resolve(letters).thenCompose(this::redriveAll))
                             .thenCompose(done -> commit(at.getPartition(), next));
                 })
                 .orTimeout(caller.timeLeft().toNanos(), TimeUnit.NANOSECONDS)
@@ -258,8 +288,10 @@ final class Redrive {
 
     private long stepEnd(ReadResponse read) {
         return read.getRecordsList().stream()
-                .filter(record ->
-                        StoredDeadLetter.parse(record).filter(copied::isForeign).isPresent())
+                .filter(record -> !isRemoval
+                        && StoredDeadLetter.parse(record)
+                                .filter(copied::isUncertain)
+                                .isPresent())
                 .skip(MAX_FOREIGN)
                 .findFirst()
                 .map(StoredRecord::getOffset)
@@ -277,7 +309,7 @@ final class Redrive {
         long next = Math.min(Long.parseLong(end), at.getEndOffset());
         LOG.warn(
                 "a redrive from {}-{} skipped offsets {} to {}, because their batch cannot be read",
-                deadLetters.name(),
+                deadLetters().name(),
                 at.getPartition(),
                 at.getOffset(),
                 next - 1);
@@ -296,6 +328,13 @@ final class Redrive {
             }
         }
         return letters;
+    }
+
+    private CompletableFuture<Void> count(List<StoredDeadLetter> letters) {
+        letters.forEach(
+                letter -> newestMillis = Math.max(newestMillis, letter.record().getTimestampMs()));
+        response.setRedriven(letters.size());
+        return CompletableFuture.completedFuture(null);
     }
 
     private CompletableFuture<Void> redriveAll(List<StoredDeadLetter> letters) {
@@ -350,26 +389,57 @@ final class Redrive {
     // ---- originals that are gone
 
     private CompletableFuture<Void> produce(List<StoredDeadLetter> orphans) {
-        List<NewRecord> copies = target == null
-                ? List.of()
-                : orphans.stream()
-                        .filter(StoredDeadLetter::hasCopy)
-                        .map(StoredDeadLetter::copy)
-                        .toList();
-        response.setProduced(copies.size()).setGone(orphans.size() - copies.size());
         CompletableFuture<Void> appended = CompletableFuture.completedFuture(null);
-        if (target != null && !request.getDryRun()) {
-            for (AppendRequest append : appends(target, copies)) {
-                appended = appended.thenCompose(previous -> data.appends().append(node, append))
+        for (var copies : byTarget(orphans).entrySet()) {
+            TopicImage topic = cluster.topic(copies.getKey());
+            response.setProduced(response.getProduced() + copies.getValue().size());
+            for (AppendRequest append :
+                    request.getDryRun() ? List.<AppendRequest>of() : appends(topic, copies.getValue())) {
+                appended = appended.thenCompose(previous -> append(topic, append))
                         .thenAccept(done -> response.setThrottleMs(caller.produced(append.getSerializedSize())));
             }
         }
+        response.setGone(orphans.size() - response.getProduced());
         return appended;
+    }
+
+    /** A compacted topic gets a copy only on request, because it would replace a newer value of its key. */
+    private Map<String, List<NewRecord>> byTarget(List<StoredDeadLetter> orphans) {
+        Map<String, List<NewRecord>> copies = new TreeMap<>();
+        for (StoredDeadLetter letter : orphans) {
+            Optional.ofNullable(target)
+                    .or(() -> sources.stream()
+                            .filter(one ->
+                                    one.name().equals(letter.originalTopic()) && !TopicConfigCatalog.isCompacted(one))
+                            .filter(one -> caller.sees(Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC, one.name()))
+                            .findFirst())
+                    .filter(topic -> letter.hasCopy())
+                    .ifPresent(topic -> copies.computeIfAbsent(topic.name(), name -> new ArrayList<>())
+                            .add(letter.copy()));
+        }
+        copies.keySet().forEach(name -> topic(Operation.OPERATION_WRITE, name));
+        return copies;
+    }
+
+    /** A unary append compresses nothing, so a record that may fit only compressed takes the way of dead letters, which validates no schema. */
+    private CompletableFuture<?> append(TopicImage topic, AppendRequest append) {
+        long limitBytes = TopicConfigCatalog.number(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES);
+        if (append.getSerializedSize() > limitBytes / 2 && !SchemaConfigs.validates(topic.configs())) {
+            var copies = append.getRecordsList().stream().map(DeadLetter::of).toList();
+            ByteBuffer batch = DeadLetter.batchOf(copies, data.clock().currentTimeMillis(), limitBytes)
+                    .build();
+            if (batch.remaining() <= limitBytes) {
+                return DeadLetterAppends.send(data, topic.id(), append.getPartition(), batch);
+            }
+        }
+        return data.appends().append(node, append);
     }
 
     /** Each copy goes to the partition of its key, in its order. */
     private static List<AppendRequest> appends(TopicImage topic, List<NewRecord> copies) {
         int partitions = topic.partitions().size();
+        long maxBytes =
+                Math.min(APPEND_BYTES, TopicConfigCatalog.number(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES) / 4);
         List<AppendRequest> appends = new ArrayList<>();
         copies.stream()
                 .collect(Collectors.groupingBy(copy -> copy.hasKeyBytes()
@@ -382,7 +452,7 @@ final class Redrive {
                     }
                     long bytes = 0;
                     for (NewRecord record : records) {
-                        if (append.getRecordsCount() > 0 && bytes + record.getSerializedSize() > APPEND_BYTES) {
+                        if (append.getRecordsCount() > 0 && bytes + record.getSerializedSize() > maxBytes) {
                             appends.add(append.build());
                             append.clearRecords();
                             bytes = 0;
@@ -395,22 +465,18 @@ final class Redrive {
         return appends;
     }
 
+    /** Q26: a redrive that has skipped dead letters of its queue keeps them, and so do the later ones. */
     private CompletableFuture<Void> commit(int partition, long offset) {
         if (request.getDryRun()) {
             return CompletableFuture.completedFuture(null);
         }
-        CommitOffsetsRequest commit = CommitOffsetsRequest.newBuilder()
-                .setGroup(request.getQueue() + GROUP_SUFFIX)
-                .addOffsets(OffsetToCommit.newBuilder()
-                        .setTopic(deadLetters.name())
-                        .setTopicId(Uuids.toBytes(deadLetters.id()))
-                        .setPartition(partition)
-                        .setOffset(offset))
-                .build();
-        return cluster.retrying(
-                caller,
-                () -> cluster.groups()
-                        .commitOffsets(node, commit)
-                        .thenAccept(committed -> requireAll(committed.getResultsList())));
+        DeadLetterProgress before = progress.get(partition);
+        boolean keeps = before.keptOffset() < before.offset()
+                || response.getGone() + response.getUnreadable() > 0
+                || (request.getSinceMs() > 0 && response.getSkipped() > 0);
+        return new DeadLetterProgress(
+                        Math.max(offset, before.offset()),
+                        keeps && !isRemoval ? Math.max(0, before.keptOffset()) : offset)
+                .commit(cluster, node, request.getQueue(), deadLetters(), partition);
     }
 }

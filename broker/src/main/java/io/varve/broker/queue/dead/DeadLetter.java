@@ -3,11 +3,18 @@ package io.varve.broker.queue.dead;
 
 import com.google.common.base.Utf8;
 import com.google.protobuf.ByteString;
+import io.varve.broker.error.BrokerException;
 import io.varve.proto.Uuids;
+import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.NewRecord;
 import io.varve.proto.v1.StoredRecord;
 import io.varve.queue.core.DeadRecord;
 import io.varve.queue.core.QueuePartition;
+import io.varve.record.BatchBuilder;
+import io.varve.record.BatchCodec;
+import io.varve.record.BatchHeader;
 import io.varve.record.RecordHeader;
+import io.varve.record.Sizes;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -15,19 +22,31 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** One record for a dead-letter topic (Q11). <i>Immutable.</i> */
-record DeadLetter(@Nullable ByteBuffer key, @Nullable ByteBuffer value, List<RecordHeader> headers) {
+/** One record for a dead-letter topic (Q11), or its redriven copy. <i>Immutable.</i> */
+public record DeadLetter(@Nullable ByteBuffer key, @Nullable ByteBuffer value, List<RecordHeader> headers) {
     /** The most that the lengths, deltas and attributes of a record occupy. */
     private static final int RECORD_OVERHEAD_BYTES = 36;
 
     private static final int HEADER_OVERHEAD_BYTES = 10;
 
+    /** Compressing a record needs over three times its size, beside the node's other work. */
+    private static final int HEAP_PER_BYTE = 7;
+
+    public static DeadLetter of(NewRecord copy) {
+        return new DeadLetter(
+                Source.buffer(copy.hasKeyBytes(), copy.getKeyBytes()),
+                Source.buffer(copy.hasValueBytes(), copy.getValueBytes()),
+                copy.getHeadersList().stream()
+                        .map(header ->
+                                new RecordHeader(header.getKey(), Source.buffer(header.hasValue(), header.getValue())))
+                        .toList());
+    }
+
     /** Why a dead letter has only headers. */
     enum Omission {
         DISABLED,
         DELETED,
-        UNREADABLE,
-        OVERSIZED
+        UNREADABLE
     }
 
     /**
@@ -91,6 +110,32 @@ record DeadLetter(@Nullable ByteBuffer key, @Nullable ByteBuffer value, List<Rec
         private static @Nullable ByteBuffer buffer(boolean isPresent, ByteString bytes) {
             return isPresent ? bytes.asReadOnlyByteBuffer() : null;
         }
+    }
+
+    /**
+     * Returns a builder with these records, which compresses them if they exceed the limit, as their producer may have.
+     *
+     * @throws BrokerException if the heap is too small for the copies that this needs
+     */
+    public static BatchBuilder batchOf(List<DeadLetter> letters, long nowMillis, long limitBytes) {
+        long bytes = BatchHeader.SIZE_BYTES
+                + letters.stream().mapToLong(DeadLetter::sizeBytes).sum();
+        long maxBytes = Runtime.getRuntime().maxMemory() / HEAP_PER_BYTE;
+        if (bytes > maxBytes) {
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE,
+                    "a dead record has " + Sizes.of(bytes, maxBytes) + " uncompressed, and this node can copy "
+                            + Sizes.of(maxBytes, bytes),
+                    "give the node more memory with VARVE_MEMORY");
+        }
+        var builder =
+                new BatchBuilder(bytes > limitBytes ? BatchCodec.ZSTD : BatchCodec.NONE, (int) bytes, (int) bytes);
+        for (DeadLetter letter : letters) {
+            if (!builder.tryAppend(nowMillis, letter.key, letter.value, letter.headers)) {
+                throw new IllegalStateException("a dead letter exceeds its bound of " + letter.sizeBytes() + " bytes");
+            }
+        }
+        return builder;
     }
 
     /** Returns a size that the record does not exceed in a batch. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.queue.dead;
 
+import com.google.protobuf.UnsafeByteOperations;
 import io.netty.buffer.ByteBuf;
 import io.varve.broker.data.AppendOptions;
 import io.varve.broker.data.Appender;
@@ -8,6 +9,7 @@ import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.PendingAppend;
 import io.varve.broker.data.TopicAccess;
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.peer.LeaderRouter.Effect;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.ForwardBatchRequest;
 import io.varve.proto.internal.v1.ForwardBatchResponse;
@@ -17,6 +19,7 @@ import io.varve.proto.v1.ErrorReason;
 import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
 import io.varve.transport.ProduceBatch;
+import java.nio.ByteBuffer;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
@@ -25,6 +28,24 @@ public final class DeadLetterAppends {
     static final int TIMEOUT_MILLIS = 8_000;
 
     private DeadLetterAppends() {}
+
+    /** Calls {@link #append} on the partition's leader. */
+    public static CompletableFuture<ForwardBatchResponse> send(
+            DataPlane plane, UUID topicId, int partition, ByteBuffer batch) {
+        ForwardBatchRequest request = ForwardBatchRequest.newBuilder()
+                .setTopicId(Uuids.toBytes(topicId))
+                .setPartition(partition)
+                .setBatch(UnsafeByteOperations.unsafeWrap(batch))
+                .build();
+        return plane.router()
+                .toPartition(topicId, partition)
+                .call(
+                        request,
+                        ForwardBatchResponse.class,
+                        DeadLetterWriter.STEP_TIMEOUT,
+                        Effect.CHANGE,
+                        same -> append(plane, same));
+    }
 
     /** Completes on any thread when the batch, or an earlier copy of it, is committed. It fails with a {@link BrokerException}. */
     public static CompletableFuture<ForwardBatchResponse> append(DataPlane plane, ForwardBatchRequest request) {

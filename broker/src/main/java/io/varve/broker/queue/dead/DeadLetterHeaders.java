@@ -27,8 +27,8 @@ public final class DeadLetterHeaders {
     public static final String MESSAGE = "varve.dlq.message";
 
     /**
-     * Why the original's key, value and headers are missing: {@code disabled}, {@code deleted}, {@code unreadable} or
-     * {@code oversized}. It is absent if they were copied.
+     * Why the original's key, value and headers are missing: {@code disabled}, {@code deleted} or {@code unreadable};
+     * earlier releases also wrote {@code oversized}. It is absent if they were copied.
      */
     public static final String OMITTED = "varve.dlq.omitted";
 

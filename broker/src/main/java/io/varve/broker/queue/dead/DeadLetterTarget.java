@@ -10,20 +10,15 @@ import io.varve.proto.Uuids;
 import io.varve.proto.coordinator.v1.DeadLetterBatch;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.queue.core.QueuePartition;
-import io.varve.record.BatchHeader;
-import io.varve.record.Sizes;
 
 /**
  * The dead-letter topic of a queue, as one metadata image shows it. Methods refuse with a {@link BrokerException}.
  * <i>Immutable.</i>
  *
- * @param maxBatchBytes the largest batch that the topic accepts
+ * @param maxBatchBytes the size limit of the topic, which only a single dead letter exceeds
  */
 record DeadLetterTarget(String queue, TopicImage topic, int maxBatchBytes) {
     private static final String ENABLE = TopicConfigCatalog.DEAD_LETTERS_ENABLE;
-
-    /** A codec can enlarge incompressible records, by less than one part in this many. */
-    private static final int CODEC_GROWTH = 128;
 
     /** Finds the topic for a new batch, which must have opted in (Q22). */
     static DeadLetterTarget named(MetadataImage image, QueuePartition source, String name, int nodeMaxBytes) {
@@ -60,28 +55,6 @@ record DeadLetterTarget(String queue, TopicImage topic, int maxBatchBytes) {
     private static DeadLetterTarget of(String queue, TopicImage topic, int nodeMaxBytes) {
         long topicMaxBytes = TopicConfigCatalog.number(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES);
         return new DeadLetterTarget(queue, topic, (int) Math.min(nodeMaxBytes, topicMaxBytes));
-    }
-
-    /** Returns how many bytes of records fit into one batch. */
-    long roomBytes() {
-        String codec = TopicConfigCatalog.value(topic, TopicConfigCatalog.COMPRESSION_TYPE);
-        boolean compresses = !codec.equals("producer") && !codec.equals("uncompressed");
-        return maxBatchBytes - BatchHeader.SIZE_BYTES - (compresses ? maxBatchBytes / CODEC_GROWTH : 0);
-    }
-
-    /** Refuses dead letters that do not fit even without their originals. */
-    void requireRoom(long headersBytes) {
-        if (headersBytes > roomBytes()) {
-            throw new BrokerException(
-                    ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE,
-                    "the dead letters of queue %s need %s for their headers, and topic %s accepts batches of %s"
-                            .formatted(
-                                    queue,
-                                    Sizes.exact(headersBytes + maxBatchBytes - roomBytes()),
-                                    topic.name(),
-                                    Sizes.exact(maxBatchBytes)),
-                    "raise max.message.bytes of the topic");
-        }
     }
 
     boolean hasLeader(int partition) {

@@ -1,31 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.queue.dead;
 
-import com.google.protobuf.UnsafeByteOperations;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
-import io.varve.broker.peer.LeaderRouter.Effect;
-import io.varve.broker.peer.LeaderRouter.Route;
-import io.varve.broker.queue.dead.DeadLetter.Omission;
 import io.varve.memory.StateMemory;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.Uuids;
 import io.varve.proto.coordinator.v1.DeadLetterBatch;
-import io.varve.proto.internal.v1.ForwardBatchRequest;
-import io.varve.proto.internal.v1.ForwardBatchResponse;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.queue.core.DeadRecord;
 import io.varve.queue.core.QueuePartition;
-import io.varve.record.BatchBuilder;
-import io.varve.record.BatchCodec;
+import io.varve.record.BatchHeader;
 import io.varve.record.Sizes;
 import io.varve.replication.producer.InternalProducers;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -53,7 +47,7 @@ public final class DeadLetterWriter {
     private static final long IN_FLIGHT_BYTES_MAX = 32 << 20;
 
     /** The limit for one read, for appending, and for a producer id. */
-    private static final Duration STEP_TIMEOUT = Duration.ofSeconds(10);
+    static final Duration STEP_TIMEOUT = Duration.ofSeconds(10);
 
     /** A plan begins no further read this long after its first dead letter, so that slow reads give other cores a turn. */
     private static final Duration PLAN_TIME = Duration.ofSeconds(2);
@@ -116,7 +110,7 @@ public final class DeadLetterWriter {
             var target = DeadLetterTarget.named(
                     image.get(), source, topic, plane.writer().maxBatchBytes(Long.MAX_VALUE));
             DeadLetter.Source letters = letters(source, target);
-            target.requireRoom(letters.headersBytes(candidates.get(0)));
+
             Prefix prefix = new Prefix(letters, target, planTime);
             return read(letters, candidates, prefix)
                     .thenCompose(done -> withProducer(prefix.batch, target, source, previous));
@@ -137,8 +131,10 @@ public final class DeadLetterWriter {
             var target = DeadLetterTarget.ofBatch(
                     image.get(), source.queue(), batch, plane.writer().maxBatchBytes(Long.MAX_VALUE));
             DeadLetter.Source letters = letters(source, target);
-            Encoder encoder = new Encoder(letters, target, all, plane.clock().currentTimeMillis());
-            return read(letters, all, encoder).thenCompose(done -> append(target, batch, encoder.build(batch)));
+            // There is exactly one for each record, because a repeated batch must have the same sequence numbers (P38).
+            List<DeadLetter> copies = new ArrayList<>();
+            return read(letters, all, (record, letter) -> copies.add(letter))
+                    .thenCompose(done -> append(target, batch, copies));
         });
     }
 
@@ -228,21 +224,23 @@ public final class DeadLetterWriter {
                 .thenApply(id -> batch.setProducerId(id).build()));
     }
 
-    private CompletableFuture<Void> append(DeadLetterTarget target, DeadLetterBatch batch, ByteBuffer bytes) {
+    private CompletableFuture<Void> append(DeadLetterTarget target, DeadLetterBatch batch, List<DeadLetter> letters) {
         target.requireLeader(batch.getPartition());
-        ForwardBatchRequest request = ForwardBatchRequest.newBuilder()
-                .setTopicId(batch.getTopicId())
-                .setPartition(batch.getPartition())
-                .setBatch(UnsafeByteOperations.unsafeWrap(bytes))
-                .build();
-        int size = bytes.array().length;
+        long size = letters.stream().mapToLong(DeadLetter::sizeBytes).sum();
         long before = inFlightBytes.getAndAdd(size);
-        return limited(onCallThread(() -> send(request, before)))
+        return limited(onCallThread(() -> {
+                    requireRoom(before);
+
+                    ByteBuffer bytes = DeadLetter.batchOf(
+                                    letters, plane.clock().currentTimeMillis(), target.maxBatchBytes())
+                            .build(batch.getProducerId(), (short) 0, batch.getBaseSequence());
+                    return DeadLetterAppends.send(plane, target.topic().id(), batch.getPartition(), bytes);
+                }))
                 .whenComplete((response, failure) -> inFlightBytes.addAndGet(-size))
                 .thenApply(response -> null);
     }
 
-    private CompletableFuture<ForwardBatchResponse> send(ForwardBatchRequest request, long othersBytes) {
+    private void requireRoom(long othersBytes) {
         long limitBytes = memory.workBytes(IN_FLIGHT_BYTES_MAX);
         if (othersBytes >= limitBytes) {
             throw new BrokerException(
@@ -251,13 +249,6 @@ public final class DeadLetterWriter {
                             + " of dead letters in flight, and the limit is " + Sizes.of(limitBytes, othersBytes),
                     "if this persists, check the dead-letter topics with: varve cluster health");
         }
-        Route route = plane.router().toPartition(Uuids.fromBytes(request.getTopicId()), request.getPartition());
-        return route.call(
-                request,
-                ForwardBatchResponse.class,
-                STEP_TIMEOUT,
-                Effect.CHANGE,
-                same -> DeadLetterAppends.append(plane, same));
     }
 
     private static <T> CompletableFuture<T> limited(CompletableFuture<T> step) {
@@ -276,14 +267,13 @@ public final class DeadLetterWriter {
         Prefix(DeadLetter.Source letters, DeadLetterTarget target, Duration time) {
             this.time = time;
             this.letters = letters;
-            this.roomBytes = target.roomBytes();
+            this.roomBytes = target.maxBatchBytes() - BatchHeader.SIZE_BYTES;
         }
 
         @Override
         public boolean take(DeadRecord record, DeadLetter letter) {
             // The original may be gone when the batch is written, so the headers alone must fit too.
-            long copyBytes = letter.sizeBytes();
-            usedBytes += Math.max(letters.headersBytes(record), copyBytes > roomBytes ? 0 : copyBytes);
+            usedBytes += Math.max(letters.headersBytes(record), letter.sizeBytes());
             if (batch.getOffsetsCount() > 0 && usedBytes > Math.min(roomBytes, BATCH_BYTES)) {
                 return false;
             }
@@ -297,42 +287,6 @@ public final class DeadLetterWriter {
         @Override
         public boolean isSatisfied() {
             return batch.getOffsetsCount() > 0 && System.nanoTime() - firstNanos >= time.toNanos();
-        }
-    }
-
-    /** Encodes exactly one record for each dead record, because a repeated batch must have the same sequence numbers (P38). */
-    private static final class Encoder implements OriginalReader.Sink {
-        private final DeadLetter.Source letters;
-        private final BatchBuilder builder;
-        private final long nowMillis; // Retention would delete an old timestamp at once.
-
-        /** What is left after the headers of all remaining records. */
-        private long spareBytes;
-
-        Encoder(DeadLetter.Source letters, DeadLetterTarget target, List<DeadRecord> records, long nowMillis) {
-            this.nowMillis = nowMillis;
-            long headersBytes =
-                    records.stream().mapToLong(letters::headersBytes).sum();
-            target.requireRoom(headersBytes);
-            this.letters = letters;
-            this.builder = new BatchBuilder(BatchCodec.NONE, target.maxBatchBytes());
-            this.spareBytes = target.roomBytes() - headersBytes;
-        }
-
-        @Override
-        public boolean take(DeadRecord record, DeadLetter letter) {
-            spareBytes += letters.headersBytes(record);
-            DeadLetter fitting =
-                    letter.sizeBytes() <= spareBytes ? letter : letters.headersOf(record, Omission.OVERSIZED);
-            spareBytes -= fitting.sizeBytes();
-            if (!builder.tryAppend(nowMillis, fitting.key(), fitting.value(), fitting.headers())) {
-                throw new IllegalStateException("the dead letter of offset " + record.offset() + " exceeds its bound");
-            }
-            return true;
-        }
-
-        ByteBuffer build(DeadLetterBatch batch) {
-            return builder.build(batch.getProducerId(), (short) 0, batch.getBaseSequence());
         }
     }
 }

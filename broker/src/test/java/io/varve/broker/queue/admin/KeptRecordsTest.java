@@ -10,11 +10,15 @@ import static io.varve.metadata.image.GroupConfigCatalog.DELIVERY_COUNT_LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.varve.metadata.image.DeadLetterTopics;
+import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.GroupConfig;
+import io.varve.metadata.image.MetadataRecord;
 import io.varve.proto.v1.AlterQueueRequest;
 import io.varve.proto.v1.DeleteQueuesRequest;
 import io.varve.proto.v1.ErrorReason;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -51,7 +55,22 @@ class KeptRecordsTest {
     }
 
     @Test
-    void shouldRemoveTheDefaultDeliveryLimitWithTheDeadLetterTopic() {
+    void shouldDiscardOnlyWhileTheQueueChoosesTo() {
+        assertThat(topicAfter(change().addUnset(DEAD_LETTER_TOPIC))).contains("dlq.mailers");
+        assertThat(topicAfter(change().putSet(DEAD_LETTER_TOPIC, ""))).contains("dlq.mailers");
+        assertThat(topicAfter(change().putSet("queue.dead.letters", "discard"))).isEmpty();
+        assertThat(topicAfter(withTopicAndLimit())).contains("dlq.mailers");
+        assertThat(topicAfter(change().putSet("queue.dead.letters", "discard"))).isEmpty();
+    }
+
+    private Optional<String> topicAfter(AlterQueueRequest.Builder change) {
+        fixture.admin.alterQueue(root(), change.build()).join();
+        return DeadLetterTopics.of(fixture.node.image.get(), QUEUE);
+    }
+
+    @Test
+    void shouldRemoveTheDefaultDeliveryLimitWithTheDeadLetterTopicBelowTheLevel() {
+        fixture.node.image.plus(new MetadataRecord.FeatureRecord(FeatureRange.SAFE_DEFAULTS - 1));
         assertThat(limitAfter(change().putSet("queue.max.pending", "5000"))).isEqualTo(5);
         assertThat(limitAfter(change().addUnset(DEAD_LETTER_TOPIC))).isZero();
 

@@ -167,7 +167,6 @@ class QueueAdminTest {
                                 creation().putConfigs("queue.order", "random"),
                                 creation().addTopics("missing"),
                                 creation().addTopics(QueueStates.TOPIC.name()),
-                                creation().setQueue("two words"),
                                 creation().setQueue(""),
                                 creation().setQueue("readers"))
                         .map(request -> refusal(admin.createQueue(root(), request.build()))
@@ -175,7 +174,6 @@ class QueueAdminTest {
                 .containsExactly(
                         ErrorReason.ERROR_REASON_INVALID_CONFIG,
                         ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION,
-                        ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION,
                         ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION,
                         ErrorReason.ERROR_REASON_INVALID_GROUP_ID,
                         ErrorReason.ERROR_REASON_INCONSISTENT_GROUP_PROTOCOL);
@@ -195,7 +193,7 @@ class QueueAdminTest {
 
         assertThat(admin.alterQueue(root(), request).join().getConfigsList())
                 .extracting(ConfigEntry::getName, ConfigEntry::getValue, ConfigEntry::getIsDefault)
-                .contains(tuple("queue.max.pending", "5000", false), tuple("queue.backoff.ms", "0", true));
+                .contains(tuple("queue.max.pending", "5000", false), tuple("queue.backoff.ms", "1000", true));
     }
 
     @Test

@@ -39,6 +39,7 @@ import io.varve.proto.v1.RecordHeader;
 import io.varve.proto.v1.RedrivePosition;
 import io.varve.proto.v1.RedriveRequest;
 import io.varve.proto.v1.RedriveResponse;
+import io.varve.proto.v1.RemoveDeadLettersRequest;
 import io.varve.proto.v1.Resource;
 import io.varve.proto.v1.StoredRecord;
 import io.varve.queue.core.Ack;
@@ -66,7 +67,8 @@ class RedriveTest {
     @BeforeEach
     void rejectFourRecords(@TempDir Path directory) throws Exception {
         fixture = new AdminFixture(directory);
-        fixture.node.addTopic(DEAD, 1, Map.of(TopicConfigCatalog.DEAD_LETTERS_ENABLE, "true"));
+        fixture.node.addTopic(
+                DEAD, 1, Map.of(TopicConfigCatalog.DEAD_LETTERS_ENABLE, "true", TopicConfigCatalog.RETENTION_MS, "0"));
         fixture.node.addTopic("again", 1, Map.of());
         for (int i = 0; i < 4; i++) {
             append(
@@ -108,9 +110,86 @@ class RedriveTest {
     }
 
     @Test
-    void shouldProduceTheCopiesOfDeletedOriginalsOnlyOnRequest() {
+    void shouldProduceTheCopiesOfDeletedOriginalsToTheirTopic() {
+        fixture.trim(4);
+
+        assertThat(counts(redrive(request()))).containsExactly(0L, 4L, 0L, 0L, 0L);
+        assertThat(fixture.describe(root(), QUEUE).getPartitionsList().stream()
+                        .mapToLong(one -> one.getLag())
+                        .sum())
+                .isEqualTo(4);
+    }
+
+    @Test
+    void shouldExpireOnlyWhatWasRedriven() {
+        redrive(request().setMaxRecords(3));
+
+        soon().until(() -> deadStartAfterRetention() > 0);
+
+        assertThat(deadStartAfterRetention()).isEqualTo(3);
+    }
+
+    @Test
+    void shouldKeepWhatARedriveHasSkippedUntilItIsRemoved() {
+        fixture.trim(1);
+        fixture.node.configure(TopicConfigCatalog.CLEANUP_POLICY, "compact");
+        assertThat(counts(redrive(request().setMaxRecords(2)))).containsExactly(1L, 0L, 1L, 0L, 2L);
+        redrive(request());
+        assertThat(deadStartAfterRetention()).isZero();
+
+        assertThat(remove(removal().setDryRun(true))).isEqualTo(4);
+        assertThat(remove(removal().setBeforeMs(1))).isZero();
+        assertThat(deadStartAfterRetention()).isZero();
+        assertThat(remove(removal())).isEqualTo(4);
+        assertThat(fixture.node.partition(DEAD).logStartOffset()).isEqualTo(4);
+    }
+
+    @Test
+    void shouldRemoveNoDeadLetterOfAnotherQueue() {
+        append(DEAD, foreign(0).addHeaders(header(DeadLetterHeaders.GROUP, "others")));
+        append(DEAD, foreign(1));
+
+        assertThat(remove(removal())).isEqualTo(5);
+
+        assertThat(deadStartAfterRetention()).isEqualTo(4);
+        assertThat(counts(redrive(request()))).containsOnly(0L);
+    }
+
+    @Test
+    void shouldShowDeadLettersOnlyToThoseWhoMayReadTheirSource() {
+        TestSecurity security = fixture.node.security;
+        Caller eve = security.allow("eve", Operation.OPERATION_ALL, Resource.RESOURCE_TOPIC, DEAD)
+                .enforce()
+                .user("eve");
+        try (ReadSession session = fixture.node.plane.reads(eve, (why, othersWait) -> {})) {
+            var request = ReadRequest.newBuilder().setTopic(DEAD).build();
+
+            assertThat(refusal(session.read(request)).getMetadataMap()).containsEntry("resource", "topic:" + TOPIC);
+            assertThat(eve.may(Operation.OPERATION_ALTER_CONFIGS, Resource.RESOURCE_TOPIC, DEAD))
+                    .isFalse();
+
+            security.allow("eve", Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, TOPIC);
+            assertThat(session.read(request).join().getRecordsList()).hasSize(4);
+        }
+    }
+
+    private long deadStartAfterRetention() {
+        fixture.admin.expireDeadLetters().join();
+        return fixture.node.partition(DEAD).logStartOffset();
+    }
+
+    private static RemoveDeadLettersRequest.Builder removal() {
+        return RemoveDeadLettersRequest.newBuilder().setQueue(QUEUE);
+    }
+
+    private long remove(RemoveDeadLettersRequest.Builder request) {
+        return fixture.admin.removeDeadLetters(root(), request.build()).join().getRemoved();
+    }
+
+    @Test
+    void shouldProduceTheCopiesOfDeletedOriginalsToANamedTopic() {
         fixture.trim(2);
-        assertThat(counts(redrive(request().setDryRun(true)))).containsExactly(2L, 0L, 2L, 0L, 0L);
+        assertThat(counts(redrive(request().setDryRun(true)))).containsExactly(2L, 2L, 0L, 0L, 0L);
         assertThat(counts(redrive(request().setDryRun(true).setToTopic("again"))))
                 .containsExactly(2L, 2L, 0L, 0L, 0L);
         assertThat(read("again")).isEmpty();
@@ -154,7 +233,7 @@ class RedriveTest {
                 .user("ann");
         RedriveRequest request = request().setToTopic("again").build();
 
-        for (String topic : List.of(DEAD, "again", TOPIC)) {
+        for (String topic : List.of(DEAD, TOPIC, "again")) {
             assertThat(refusal(fixture.admin.redrive(ann, request)).getMetadataMap())
                     .containsEntry("resource", "topic:" + topic);
             Operation needed = topic.equals("again") ? Operation.OPERATION_WRITE : Operation.OPERATION_READ;
@@ -166,7 +245,11 @@ class RedriveTest {
 
     @Test
     void shouldRefuseAQueueWithoutADeadLetterTopicAndAnUnknownPartition() {
-        fixture.admin.prepareNative(root(), "plain").join();
+        fixture.admin
+                .createQueue(
+                        root(),
+                        creation().setQueue("plain").setNoDeadLetterTopic(true).build())
+                .join();
         var unknown = request().addPositions(RedrivePosition.newBuilder().setPartition(1));
 
         assertThat(refusal(fixture.admin.redrive(
@@ -209,7 +292,7 @@ class RedriveTest {
         append(DEAD, foreign(3).addHeaders(header(DeadLetterHeaders.OFFSET, "4")));
         append(DEAD, foreign(3).addHeaders(header(DeadLetterHeaders.OFFSET, "99")));
 
-        assertThat(counts(redrive(request()))).containsExactly(1L, 0L, 5L, 0L, 0L);
+        assertThat(counts(redrive(request().setToTopic("again")))).containsExactly(1L, 4L, 1L, 0L, 0L);
         assertThat(take(worker, 1)).containsExactly(0L);
         assertThat(fixture.first().getLag()).isEqualTo(1);
     }

@@ -29,6 +29,8 @@ import io.varve.proto.v1.RecordHeader;
 import io.varve.proto.v1.StoredRecord;
 import io.varve.queue.core.DeadRecord;
 import io.varve.queue.core.QueuePartition;
+import io.varve.record.BatchBuilder;
+import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -37,6 +39,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
@@ -134,22 +137,43 @@ class DeadLetterWriterTest {
     }
 
     @Test
-    void shouldWriteHeadersAloneForRecordsThatAreDeletedUnreadableOrTooLarge() throws Exception {
-        target(1, Map.of("max.message.bytes", "10000"));
+    void shouldWriteHeadersAloneForRecordsThatAreDeletedOrUnreadable() throws Exception {
+        target(1, Map.of());
         produce(text("deleted"));
         produce(text("before"));
         appendMalformed(1);
-        produce(text("x".repeat(10_000)), text("after"));
+        produce(text("x"), text("after"));
         DeadLetterBatch batch =
                 writer.plan(SOURCE, "dlq", dead(0, 1, 2, 3, 4), null).join();
         node.partition(1).trim(1).join();
 
         writer.copy(SOURCE, batch, dead(0, 1, 2, 3, 4)).join();
 
-        assertThat(column(DeadLetterHeaders.OMITTED)).containsExactly("deleted", null, "unreadable", "oversized", null);
+        assertThat(column(DeadLetterHeaders.OMITTED)).containsExactly("deleted", null, "unreadable", null, null);
         assertThat(letters())
                 .extracting(letter -> letter.hasValue() ? letter.getValue().toStringUtf8() : null)
-                .containsExactly(null, "before", null, null, "after");
+                .containsExactly(null, "before", null, "x", "after");
+    }
+
+    @Test
+    void shouldCopyARecordWholeThatExceedsTheLimitOfTheTopicOrFitsOnlyCompressed() throws Exception {
+        target(1, Map.of("max.message.bytes", "128"));
+        byte[] noise = new byte[100_000];
+        new Random(1).nextBytes(noise);
+        produce(NewRecord.newBuilder().setValueBytes(ByteString.copyFrom(noise)));
+        var builder = new BatchBuilder(BatchCodec.GZIP, Integer.MAX_VALUE);
+        builder.tryAppend(1, null, new byte[3 * TestDataPlane.MAX_BATCH], List.of());
+        ByteBuffer batch = builder.build();
+        TestBatch.store(node, node.partition(1), Arrays.copyOf(batch.array(), batch.limit()));
+
+        write(dead(0));
+        assertThat(letters().get(0).getValue().toByteArray()).isEqualTo(noise);
+        write(dead(1));
+        try (ReadSession reads = node.plane.reads(Caller.cluster(), (why, othersWait) -> {})) {
+            var second = ReadRequest.newBuilder().setTopic("dlq").setOffset(1).build();
+            assertThat(reads.read(second).join().getRecords(0).getValue().size())
+                    .isEqualTo(3 * TestDataPlane.MAX_BATCH);
+        }
     }
 
     @Test
@@ -223,7 +247,7 @@ class DeadLetterWriterTest {
     @Test
     void shouldSayWhyATopicCannotTakeDeadLetters() throws Exception {
         node.addTopic("plain", 1, Map.of());
-        node.addTopic("tiny", 1, Map.of(ENABLE, "true", "max.message.bytes", "100"));
+
         produce(text("v"));
 
         Error missing = refusal(() -> writer.plan(SOURCE, "dlq", dead(0), null));
@@ -236,8 +260,6 @@ class DeadLetterWriterTest {
                 .endsWith("because its " + ENABLE + " is false");
         assertThat(refusal(() -> writer.plan(SOURCE, "orders", dead(0), null)).getMessage())
                 .contains("is also a topic that the queue reads");
-        assertThat(refusal(() -> writer.plan(SOURCE, "tiny", dead(0), null)).getMessage())
-                .endsWith("topic tiny accepts batches of 100 bytes");
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.varve.mirror.link;
 
 import io.varve.broker.checkpoint.GroupOffsets;
 import io.varve.broker.checkpoint.NamedPartition;
+import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.MirrorLink;
 import io.varve.metadata.topic.TopicConfigKey;
@@ -154,8 +155,14 @@ final class GroupReader {
             String text = configs.value().values().get(key.name());
             boolean isChosen = configs.value().overridden().contains(key.name());
             isConfigured |= isChosen;
-            // A chosen value that Varve refuses is kept, so that the write fails and names it.
-            if (text != null && (isChosen || key.problem(key.plain(text)).isEmpty())) {
+            // A chosen value that Varve refuses is kept, so that the write fails and names it. The defaults that lose
+            // or
+            // repeat records are not copied.
+            if (!isChosen && text != null && GroupConfig.KAFKA_DEFAULTS.containsKey(key.name())) {
+                values.put(
+                        key.name(),
+                        GroupConfig.DEFAULT.withDefaultsOf(task.port().image()).value(key.name()));
+            } else if (text != null && (isChosen || key.problem(key.plain(text)).isEmpty())) {
                 values.put(key.name(), GroupConfigCatalog.plain(key.name(), text));
             }
         }

@@ -56,6 +56,7 @@ public final class QueueServices implements AutoCloseable {
                         .async(QueueServiceGrpc.getResetQueueMethod(), admin::resetQueue)
                         .async(QueueServiceGrpc.getDeleteQueuesMethod(), admin::deleteQueues)
                         .async(QueueServiceGrpc.getRedriveMethod(), admin::redrive)
+                        .async(QueueServiceGrpc.getRemoveDeadLettersMethod(), admin::removeDeadLetters)
                         .stream(QueueServiceGrpc.getReceiveMethod(), this::receive)
                         .stream(work, this::work)
                         .bindService();

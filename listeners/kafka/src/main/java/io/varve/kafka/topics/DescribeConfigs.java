@@ -87,7 +87,7 @@ public record DescribeConfigs(Broker broker) implements Handler<DescribeConfigsR
     private static DescribeConfigsResult group(MetadataImage image, String name) {
         return name.isEmpty()
                 ? refused(Errors.INVALID_REQUEST, "there are no default configs for all groups: name a group")
-                : result(GroupConfigRequests.values(image.groupConfig(name)));
+                : result(GroupConfigRequests.values(image, name));
     }
 
     private static DescribeConfigsResult result(List<TopicConfigValues.Value> values) {

@@ -3,6 +3,7 @@ package io.varve.kafka.topics;
 
 import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.GroupConfigCatalog;
+import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.topic.TopicConfigKey;
 import io.varve.metadata.topic.TopicConfigKey.Text;
 import io.varve.metadata.topic.TopicConfigKey.WholeNumber;
@@ -29,11 +30,14 @@ final class GroupConfigRequests {
     private GroupConfigRequests() {}
 
     /** Returns every config, including those that have their default. */
-    static List<TopicConfigValues.Value> values(GroupConfig config) {
+    static List<TopicConfigValues.Value> values(MetadataImage image, String group) {
+        GroupConfig config = image.groupConfig(group);
+        GroupConfig effective = config.withDefaultsOf(image);
         return GroupConfigCatalog.all().values().stream()
+                .filter(key -> GroupConfigCatalog.namesAt(image.featureLevel()).contains(key.name()))
                 .map(key -> new TopicConfigValues.Value(
                         key.name(),
-                        config.value(key.name()),
+                        effective.value(key.name()),
                         key.defaultValue(),
                         config.values().containsKey(key.name())
                                 ? ConfigSource.GROUP_CONFIG
