@@ -51,8 +51,8 @@ public interface Delivery<K, V> {
     CompletableFuture<Void> release(String reason);
 
     /**
-     * Gives up on the record. The queue copies it to its dead-letter topic, with the reason in a header, or discards it
-     * if there is no such topic. The queue keeps the first 200 bytes of a reason.
+     * Gives up on the record. The queue copies it to its dead-letter topic, with the reason in a header, unless it has
+     * chosen to discard dead records. The queue keeps the first 200 bytes of a reason.
      */
     CompletableFuture<Void> reject(String reason);
 

@@ -32,7 +32,7 @@ public record NewQueue(String name, List<String> topics, Map<String, String> con
         return new NewQueue(name, topics, more, hasDeadLetterTopic);
     }
 
-    /** Returns a copy without a dead-letter topic. Such a queue discards the records that its workers reject. */
+    /** Returns a copy without a dead-letter topic. Such a queue discards its dead records. */
     public NewQueue withoutDeadLetterTopic() {
         return new NewQueue(name, topics, configs, false);
     }

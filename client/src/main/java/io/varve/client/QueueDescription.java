@@ -61,7 +61,7 @@ public record QueueDescription(
      * @param delayed the records that wait for their due time or their back-off
      * @param blocked the records that wait for an earlier record of their key
      * @param dead the records that wait for their copy in the dead-letter topic
-     * @param discarded the dead records that were dropped for lack of a dead-letter topic, since the last reset
+     * @param discarded the dead records that the queue has discarded since the last reset
      * @param expired the unfinished records that retention deleted, since the last reset
      */
     public record Counts(

@@ -7,9 +7,9 @@ import java.util.Optional;
 /**
  * Selects the dead letters for {@link AdminQueues#redrive}. <i>Immutable.</i>
  *
- * @param since the time before which dead letters are skipped; later redrives do not return to skipped ones
+ * @param since the time before which dead letters are skipped; they are kept, but later redrives do not return to them
  * @param fallbackTopic the topic that receives a copy of each dead letter whose original record is gone; if it is
- *     empty, such dead letters are skipped
+ *     empty, a copy goes to the original's topic, unless that is compacted or the caller may not write to it
  * @param isPreview if true, the dead letters are only counted
  */
 public record Redrive(String queue, Instant since, Optional<String> fallbackTopic, boolean isPreview) {

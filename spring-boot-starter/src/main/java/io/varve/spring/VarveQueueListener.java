@@ -20,7 +20,7 @@ public @interface VarveQueueListener {
     /** The topics. An element may be a comma-separated list. */
     String[] topics();
 
-    /** The queue. Declare it as a {@link io.varve.client.NewQueue} bean to give it a dead-letter topic. */
+    /** The queue. Declare it as a {@link io.varve.client.NewQueue} bean to give it a delivery limit or other configs. */
     String queue();
 
     /** The name in {@link VarveListeners} and in the health details. The default is {@code BEAN.METHOD}. */

@@ -131,7 +131,7 @@ public final class MockQueueConsumer<K, V> implements QueueConsumer<K, V> {
         advancedMs += time.toMillis();
         for (Pending pending : List.copyOf(unfinished)) {
             if (pending.holder != null && pending.dueMs <= advancedMs) {
-                pending.fail(pending.backoffMs(), "the lock expired");
+                pending.fail(pending.dueMs + pending.backoffMs() - advancedMs, "the lock expired");
             }
         }
         notifyAll();

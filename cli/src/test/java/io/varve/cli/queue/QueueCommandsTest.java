@@ -77,7 +77,7 @@ class QueueCommandsTest {
                 mails:0    17-19           2         12s
 
                 mails:0 is stalled: its unfinished records have reached queue.max.pending, and most wait for the key of offset 17.
-                Dead records discarded for lack of a dead-letter topic: 2
+                Dead records discarded: 2
                 """);
 
         busy.setLag(-1);

@@ -83,6 +83,7 @@ class ShareFetchTest {
 
     private void configure(String name, String value) {
         configs.put(name, value);
+        configs.putIfAbsent(GroupConfigCatalog.BACKOFF_MS, "0"); // The tests expect released records in the next fetch.
         listener.node.image.plus(new MetadataRecord.GroupConfigRecord(GROUP, GroupConfig.of(configs)));
         listener.control.queues.imageChanged();
     }
