@@ -154,6 +154,7 @@ public final class Appender implements AutoCloseable {
     public void append(TopicAccess topic, ProduceBatch batch, AppendOptions options, PendingAppend pending) {
         pending.appender = this;
         pending.topic = topic;
+        pending.isDeadLetter = source.hasDeadLetters();
         if (pending.client == 0) {
             pending.client = topics.caller().applicationHash();
         }

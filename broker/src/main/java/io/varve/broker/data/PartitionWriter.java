@@ -67,6 +67,7 @@ public final class PartitionWriter {
 
         RecordValidation validation = RecordValidation.NONE;
         boolean verifiesMaxTimestamp;
+        boolean isDeadLetter;
 
         private @Nullable PartitionWriter writer;
         private long startNanos;
@@ -152,6 +153,13 @@ public final class PartitionWriter {
         return (int) Math.min(topicLimitBytes, maxBatchBytes);
     }
 
+    /** Q11: a dead letter is as large as any topic lets its original be, plus its headers and what a codec adds. */
+    private int limitBytes(Partition partition, Write write) {
+        return write.isDeadLetter
+                ? Math.min(TopicConfigCatalog.MAX_MESSAGE_BYTES_LIMIT, maxBatchBytes + maxBatchBytes / 16)
+                : maxBatchBytes(partition.maxBatchBytes());
+    }
+
     /** Copies a batch from the heap into a chunk. */
     public Chunk chunkOf(ByteBuffer batch) {
         return Chunk.copyOf(batch, allocator);
@@ -173,8 +181,8 @@ public final class PartitionWriter {
         if (diskFull != null) {
             throw new BrokerException(PartitionErrors.refused(RejectReason.DISK_FULL, diskFull));
         }
-        BatchCheck check = BatchCheck.checkProduced(
-                batch, batch.position(), batch.remaining(), maxBatchBytes(partition.maxBatchBytes()));
+        BatchCheck check =
+                BatchCheck.checkProduced(batch, batch.position(), batch.remaining(), limitBytes(partition, write));
         if (!check.isValid()) {
             throw new BrokerException(PartitionErrors.of(check.kind(), check.detail(), partition.name()));
         }
@@ -288,6 +296,10 @@ public final class PartitionWriter {
             }
         }
 
+        boolean hasDeadLetters() {
+            return origin == Origin.DEAD_LETTER;
+        }
+
         void afterQueued(Runnable action) {
             var unused = lastQueued.whenComplete((done, failure) -> action.run());
         }
@@ -375,7 +387,7 @@ public final class PartitionWriter {
                         clock.currentTimeMillis(),
                         write.verifiesMaxTimestamp,
                         converts || check != null,
-                        maxBatchBytes(partition.maxBatchBytes()),
+                        limitBytes(partition, write),
                         partition.name());
                 Failure failure = check == null ? null : scan(check, partition, batch);
                 if (check == null || failure == null) {
@@ -410,7 +422,7 @@ public final class PartitionWriter {
         private Chunk convert(
                 Partition partition, Chunk original, ByteBuffer validated, BatchCodec codec, Write write) {
             try {
-                ByteBuffer batch = Recompression.to(codec, validated, maxBatchBytes(partition.maxBatchBytes()));
+                ByteBuffer batch = Recompression.to(codec, validated, limitBytes(partition, write));
                 if (batch.remaining() > write.sizeBytes) {
                     write.onGrowth(batch.remaining() - write.sizeBytes);
                     write.sizeBytes = batch.remaining();

@@ -177,10 +177,10 @@ final class QueueExplanations {
         if (discarded > 0) {
             notices.add(problem(
                     "QUEUE_RECORDS_DISCARDED",
-                    name + " has discarded " + count(discarded, "dead record") + " for lack of a dead-letter topic",
+                    name + " has discarded " + count(discarded, "dead record"),
                     queue.getDeadLetterTopic().isEmpty()
-                            ? "keep future ones: `varve queue alter " + argument + " --set "
-                                    + GroupConfigCatalog.DEAD_LETTER_TOPIC + "=TOPIC`"
+                            ? "keep future ones: `varve queue alter " + argument + " --unset "
+                                    + GroupConfigCatalog.DEAD_LETTERS + "`"
                             : "none: it now copies them to " + queue.getDeadLetterTopic()));
         }
         long expired = sum(one -> one.getTotals().getExpired());

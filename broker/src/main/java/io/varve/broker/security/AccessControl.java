@@ -8,6 +8,7 @@ import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.access.AclIndex;
 import io.varve.metadata.access.ClientPrincipal;
 import io.varve.metadata.access.SecurityImage;
+import io.varve.metadata.image.DeadLetterTopics;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.AclWords;
 import io.varve.proto.v1.Operation;
@@ -162,6 +163,14 @@ public final class AccessControl {
             refusals.note(by, question, rule, mode);
         }
         return isAllowed || mode == AccessMode.OBSERVE;
+    }
+
+    /** Returns the topics that a client must be allowed to read too, because this one holds copies of their records (Q25). */
+    List<String> sources(Operation operation, Resource resource, String name) {
+        return resource == Resource.RESOURCE_TOPIC
+                        && (operation == Operation.OPERATION_READ || operation == Operation.OPERATION_ALTER_CONFIGS)
+                ? image.get().topic(name).map(DeadLetterTopics::sources).orElse(List.of())
+                : List.of();
     }
 
     /** Whether a list may include the resource. Only enforced ACLs filter it. */

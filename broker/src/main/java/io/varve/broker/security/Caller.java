@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -274,7 +275,11 @@ public final class Caller {
     /** Whether the client has this permission. Denials and changes are audited. */
     public boolean may(Operation operation, Resource resource, String name) {
         wasChecked = true;
-        return control == null || control.passes(this, operation, resource, name);
+        return control == null
+                || (control.passes(this, operation, resource, name)
+                        && control.sources(operation, resource, name).stream()
+                                .allMatch(source -> Objects.requireNonNull(control)
+                                        .passes(this, Operation.OPERATION_READ, resource, source)));
     }
 
     /** As {@link #may}, but returns the error to report, or null if the client has the permission. */
@@ -347,7 +352,18 @@ public final class Caller {
 
     /** As {@link #may}, for filtering a list: nothing is audited. */
     public boolean sees(Operation operation, Resource resource, String name) {
-        return control == null || control.sees(this, operation, resource, name);
+        return control == null
+                || (control.sees(this, operation, resource, name)
+                        && unreadSources(new AccessRequest(operation, resource, name))
+                                .findAny()
+                                .isEmpty());
+    }
+
+    private Stream<AccessRequest> unreadSources(AccessRequest request) {
+        AccessControl access = Objects.requireNonNull(control);
+        return access.sources(request.operation(), request.resource(), request.name()).stream()
+                .filter(source -> !access.sees(this, Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, source))
+                .map(source -> new AccessRequest(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, source));
     }
 
     /**
@@ -390,6 +406,15 @@ public final class Caller {
     }
 
     private Error error(List<AccessRequest> needed) {
-        return Denials.of(Objects.requireNonNull(control), credential, this, needed);
+        AccessControl access = Objects.requireNonNull(control);
+        AccessRequest first = needed.get(0);
+        List<AccessRequest> sources = access.sees(this, first.operation(), first.resource(), first.name())
+                ? unreadSources(first).toList()
+                : List.of();
+        return Denials.of(
+                access,
+                credential,
+                this,
+                Stream.concat(sources.stream(), needed.stream()).toList());
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.topic;
 
+import io.varve.metadata.image.DeadLetterTopics;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigKey.OneOf;
@@ -103,7 +104,8 @@ public final class TopicConfigCatalog {
                 words(
                         DEAD_LETTERS_ENABLE,
                         List.of("false", "true"),
-                        "Whether a queue may name this topic as its dead-letter topic. It needs feature level 6."));
+                        "Whether a queue may name this topic as its dead-letter topic. Its retention.ms then deletes only"
+                                + " dead letters that were redriven or removed. It needs feature level 6."));
         add(
                 levels,
                 FeatureRange.ENTITY_CONFIGS,
@@ -126,6 +128,7 @@ public final class TopicConfigCatalog {
                                 + " batch's header and checksum are checked, which saves CPU time but lets a faulty producer"
                                 + " block consumers. Kafka has no such config."));
         add(levels, FeatureRange.SAFE_DEFAULTS, PartitionIncrease.KEY);
+        add(levels, FeatureRange.SAFE_DEFAULTS, DeadLetterTopics.SOURCES);
         return Collections.unmodifiableNavigableMap(levels);
     }
 
@@ -359,9 +362,9 @@ public final class TopicConfigCatalog {
         return Optional.ofNullable(topic.configs().get(name)).orElseGet(() -> defaultValue(topic, name));
     }
 
-    /** Returns the {@link #value} of a config that is a whole number. */
+    /** Returns the {@link #value} of a config that is a whole number. The log of a dead-letter topic has no retention by time (Q26). */
     public static long number(TopicImage topic, String name) {
-        return Long.parseLong(value(topic, name));
+        return name.equals(RETENTION_MS) && topic.acceptsDeadLetters() ? NO_LIMIT : Long.parseLong(value(topic, name));
     }
 
     /** Returns whether the cleanup policy includes {@code delete}, so that retention removes records by age and size. */

@@ -112,6 +112,9 @@ public final class QueuesFeature implements Feature.WithTopic {
     @Override
     public void serve(Broker broker) {
         node.serve(QueueForwardService.of(broker));
+        node.every("expiring dead letters", Duration.ofMinutes(1), () -> {
+            var expiring = broker.queues().admin().expireDeadLetters();
+        });
         QueueSampler sampler = new QueueSampler(coordinator(), broker.queues().admin());
         node.metrics().collect(new QueueMetrics(sampler::latest));
         node.every("sampling queues", SAMPLE_INTERVAL, () -> {

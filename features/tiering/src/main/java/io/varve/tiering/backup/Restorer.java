@@ -382,7 +382,7 @@ final class Restorer {
             boolean isWaiting = local.offsets().isEmpty()
                     && port.image().groupConfig(group.getName()).equals(GroupConfig.NATIVE_DEFAULTS);
             boolean exists = local.hasMembers() || (port.image().hasGroupConfig(group.getName()) && !isWaiting);
-            SortedMap<String, String> configs = new TreeMap<>(exists ? Map.of() : group.getConfigsMap());
+            SortedMap<String, String> configs = GroupConfig.restored(exists ? Map.of() : group.getConfigsMap());
             String deadLetters = configs.getOrDefault(GroupConfigCatalog.DEAD_LETTER_TOPIC, "");
             if (isLastAttempt
                     && !deadLetters.isEmpty()
