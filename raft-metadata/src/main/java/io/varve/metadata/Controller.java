@@ -43,6 +43,7 @@ import io.varve.metadata.machine.EntityConfigCommands;
 import io.varve.metadata.machine.FeatureLevels;
 import io.varve.metadata.topic.TieringConfigs;
 import io.varve.proto.v1.Outcome;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -200,6 +201,19 @@ public final class Controller {
     /** See {@link FinishRestore}. */
     public CompletableFuture<Void> finishRestore(UUID topicId) {
         return execute(MetadataCommand.unfenced(new FinishRestore(topicId))).thenApply(r -> null);
+    }
+
+    /** Marks those of the topics that lack the mark of Q31. It does nothing below the feature level of that mark. */
+    public CompletableFuture<Void> markQueueTopics(Collection<UUID> topicIds) {
+        MetadataImage now = image.get();
+        List<UUID> unmarked = topicIds.stream()
+                .distinct()
+                .filter(id -> now.topic(id).filter(topic -> !topic.hasQueues()).isPresent())
+                .toList();
+        return unmarked.isEmpty() || now.featureLevel() < FeatureRange.SAFE_DEFAULTS
+                ? CompletableFuture.completedFuture(null)
+                : execute(MetadataCommand.unfenced(new CommandBody.MarkQueueTopics(unmarked)))
+                        .thenApply(r -> null);
     }
 
     /** Call this when a removed prefix has no objects any more. */

@@ -42,6 +42,7 @@ public final class Partition {
     private final PartitionRuntime runtime;
     // volatile: written by the thread that applies metadata, read by every event loop that checks a batch
     private volatile ReplicaSettings settings;
+    private final RetentionHold hold = new RetentionHold();
     private final ReplicaShell shell;
     private final Replica replica; // confined to the partition loop
 
@@ -81,6 +82,10 @@ public final class Partition {
 
     ReplicaSettings settings() {
         return settings;
+    }
+
+    public RetentionHold hold() {
+        return hold;
     }
 
     public LogId id() {

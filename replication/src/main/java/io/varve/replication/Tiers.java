@@ -168,6 +168,6 @@ final class Tiers {
         if (tier != null && spansStore()) {
             return tier.retentionStart(ages, highWatermark);
         }
-        return spansStore() ? log.localStartOffset() : log.retentionStart(ages, highWatermark); // O6
+        return spansStore() ? log.localStartOffset() : partition.hold().retentionStart(log, ages, highWatermark); // O6
     }
 }

@@ -24,9 +24,11 @@ import io.varve.replication.CopyAppend;
 import io.varve.replication.Partition;
 import io.varve.replication.RejectReason;
 import io.varve.storage.Chunk;
+import io.varve.storage.LogId;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -95,6 +97,7 @@ public final class PartitionWriter {
     private final ByteBufAllocator allocator;
     private final LoopClock clock;
     private final LongConsumer onAppended;
+    private volatile Map<LogId, Error> refusals = Map.of(); // volatile: set by the node's timer
     private final TopicBytes topicBytes = new TopicBytes();
     private volatile @Nullable SchemaIds schemaIds; // volatile: set by the thread that starts the node
 
@@ -130,6 +133,11 @@ public final class PartitionWriter {
     /** Changes the node's limit, whose default depends on the feature level. */
     public void limitBatches(int bytes) {
         maxBatchBytes = bytes;
+    }
+
+    /** Replaces the partitions that refuse batches because a queue holds their records (Q32). */
+    public void refuse(Map<LogId, Error> byPartition) {
+        refusals = Map.copyOf(byPartition);
     }
 
     AppendGate disk() {
@@ -177,6 +185,10 @@ public final class PartitionWriter {
      */
     public void check(Partition partition, ByteBuffer batch, Write write) {
         write.partition = partition;
+        Error held = refusals.isEmpty() ? null : refusals.get(partition.id());
+        if (held != null) {
+            throw new BrokerException(held);
+        }
         String diskFull = disk.refusal();
         if (diskFull != null) {
             throw new BrokerException(PartitionErrors.refused(RejectReason.DISK_FULL, diskFull));

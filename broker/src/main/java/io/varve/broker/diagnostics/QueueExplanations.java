@@ -2,6 +2,7 @@
 package io.varve.broker.diagnostics;
 
 import io.varve.broker.error.BrokerException;
+import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
@@ -144,13 +145,15 @@ final class QueueExplanations {
         }
     }
 
-    /** Q16: retention does not wait for queues. */
+    /** Only a queue that retention does not wait for (Q30) is about to lose records. */
     private void checkRetention(QueuePartitionDescription one) {
         long retentionMillis = image.topic(one.getTopic())
                 .filter(TopicConfigCatalog::hasDeletePolicy)
                 .map(topic -> TopicConfigCatalog.number(topic, TopicConfigCatalog.RETENTION_MS))
                 .orElse(UNKNOWN);
-        if (retentionMillis > 0 && one.getOldestAgeMs() >= retentionMillis * RETENTION_SHARE) {
+        boolean holds = image.featureLevel() >= FeatureRange.SAFE_DEFAULTS
+                && image.groupConfig(queue.getQueue()).holdsRetention();
+        if (!holds && retentionMillis > 0 && one.getOldestAgeMs() >= retentionMillis * RETENTION_SHARE) {
             add(
                     "QUEUE_RETENTION_NEAR",
                     "the oldest unfinished record of %s in %s is %d s old, and retention deletes records after %d s"
@@ -187,8 +190,9 @@ final class QueueExplanations {
         if (expired > 0) {
             notices.add(problem(
                     "QUEUE_RECORDS_EXPIRED",
-                    "retention has deleted " + count(expired, "record") + " that " + name + " had not finished",
-                    "add workers, or raise the retention of its topics"));
+                    "a trim or retention has deleted " + count(expired, "record") + " that " + name
+                            + " had not finished",
+                    "produce the jobs again if they are needed, and add workers or raise the retention of its topics"));
         }
     }
 

@@ -4,6 +4,8 @@ package io.varve.broker.diagnostics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.broker.fixture.TestImage;
+import io.varve.metadata.image.GroupConfig;
+import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.MetadataRecord;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.ClusterProblem;
@@ -96,6 +98,10 @@ class QueueExplanationsTest {
                 "mails",
                 new TreeMap<>(Map.of("retention.ms", Long.toString(5 * DAY_MILLIS))),
                 Durability.FLUSHED));
+        partition.setOldestAgeMs(4 * DAY_MILLIS);
+        assertThat(explain().getProblemsList()).as("retention waits by default").isEmpty();
+        image.plus(new MetadataRecord.GroupConfigRecord(
+                "mailers", GroupConfig.of(Map.of(GroupConfigCatalog.HOLDS_RETENTION, "false"))));
         partition.setOldestAgeMs(4 * DAY_MILLIS - 1);
         assertThat(explain().getProblemsList()).isEmpty();
 

@@ -104,7 +104,7 @@ public final class ClusterNode implements AutoCloseable {
         var features = new Features(new NodeContext(base, disk, metrics, health), furtherFeatures);
         this.partitions =
                 new PartitionsStep(base, push, features, changes, () -> stopWanted, this::metadataApplyFailed);
-        var upkeep = new UpkeepStep(base, partitions, disk, health, metrics);
+        var upkeep = new UpkeepStep(base, partitions, disk, health, metrics, features.queues);
         var scrub = new ScrubStep(base, () -> partitions.partitions().table(), health, metrics);
         var logLevel = new LiveLogLevel(config);
         changes.listen(() -> logLevel.follow(base.image()));

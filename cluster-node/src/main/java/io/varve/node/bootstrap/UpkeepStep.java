@@ -10,6 +10,7 @@ import io.varve.node.config.CompactionConfig;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.debug.TopicNamesFile;
 import io.varve.node.feature.NodeStep;
+import io.varve.node.feature.queues.QueuesFeature;
 import io.varve.node.health.NodeHealth;
 import io.varve.node.metrics.NodeGauges;
 import io.varve.node.metrics.NodeMetrics;
@@ -38,6 +39,7 @@ final class UpkeepStep implements NodeStep {
     private final DataDirectoryStep data;
     private final PartitionsStep partitions;
     private final DiskWatch disk;
+    private final QueuesFeature queues;
     private final NodeHealth health;
     private final StateMemory memory;
     private final BackgroundPace pace;
@@ -51,7 +53,14 @@ final class UpkeepStep implements NodeStep {
     private @Nullable Compactor compactor;
     private final TopicNamesFile names;
 
-    UpkeepStep(CoreSteps base, PartitionsStep partitions, DiskWatch disk, NodeHealth health, NodeMetrics metrics) {
+    UpkeepStep(
+            CoreSteps base,
+            PartitionsStep partitions,
+            DiskWatch disk,
+            NodeHealth health,
+            NodeMetrics metrics,
+            QueuesFeature queues) {
+        this.queues = queues;
         this.pace = base.threads().pace();
         this.clock = base.threads().clock();
         this.metrics = metrics;
@@ -74,7 +83,8 @@ final class UpkeepStep implements NodeStep {
 
     @Override
     public void start() throws LogException {
-        Upkeep upkeep = new Upkeep(data.directory(), partitions.partitions().table(), disk, clock, replication);
+        Upkeep upkeep =
+                new Upkeep(data.directory(), partitions.partitions().table(), disk, clock, replication, queues.holds());
         // Appends must not begin on a disk that is full already.
         upkeep.checkDisk();
         upkeep.start(timer, config.timers(), config.disk().checkInterval());

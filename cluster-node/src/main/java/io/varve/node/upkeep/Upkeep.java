@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.upkeep;
 
+import io.varve.broker.queue.hold.QueueHolds;
 import io.varve.loop.Ages;
 import io.varve.loop.LoopClock;
 import io.varve.metadata.runtime.SteadyTimer;
@@ -12,7 +13,9 @@ import io.varve.replication.port.ReplicationCounters;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.Durability;
 import io.varve.storage.LogException;
+import io.varve.storage.LogId;
 import java.time.Duration;
+import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,7 +25,8 @@ public record Upkeep(
         PartitionTable partitions,
         DiskWatch disk,
         LoopClock clock,
-        ReplicationCounters replication) {
+        ReplicationCounters replication,
+        QueueHolds queues) {
 
     private static final Logger LOG = LoggerFactory.getLogger(Upkeep.class);
     private static final Duration STRAY_AGE = Duration.ofHours(24);
@@ -51,21 +55,31 @@ public record Upkeep(
         disk.measureSize();
     }
 
-    /** Applies retention more often than usual, so that writes resume soon after an operator has lowered it. Leaders do so for their full followers too. */
+    /** Applies retention more often than usual, so that writes resume soon after an operator has lowered it or a queue has caught up. Leaders do so for their full followers too. */
     private void freeFullDisk(FirstSegments firstSegments) throws LogException {
         boolean isFull = disk.now().state() == DiskWatch.State.FULL;
         if (isFull) {
             firstSegments.shrink(
                     partitions.all().stream().map(HostedPartition::log).toList());
         }
-        if (isFull || replication.hasFullFollowers()) {
+        if (disk.throttleMillis() > 0 || replication.hasFullFollowers()) {
             maintain();
         }
     }
 
-    private void maintain() throws LogException {
+    private void maintain() {
         Ages ages = clock.ages();
+        var unused = queues.retain(heldOffsets -> maintain(ages, heldOffsets)).exceptionally(failure -> {
+            LOG.warn("retention failed", failure);
+            return null;
+        });
+    }
+
+    private void maintain(Ages ages, ToLongFunction<LogId> heldOffsets) {
         for (HostedPartition hosted : partitions.all()) {
+            hosted.partition()
+                    .hold()
+                    .moveTo(heldOffsets.applyAsLong(hosted.partition().id()));
             var unused = hosted.partition().maintain(ages).whenComplete((start, failure) -> {
                 if (failure != null
                         && hosted.log().failure().isEmpty()

@@ -43,6 +43,7 @@ class StoredStateCoverageTest {
             Map.entry(
                     "It describes this cluster's replicas.",
                     "PartitionRecord UncleanElectionRecord DataLossRecord DataLossRemovedRecord AbandonedRangeRecord mqtt:positions"),
+            Map.entry("Loading a queue's state marks its topics (Q31).", "QueueTopicRecord"),
             Map.entry("A copy never deletes a topic (X14).", "TopicRemovedRecord"),
             Map.entry(
                     "Producers begin again, and open transactions are aborted.",

@@ -13,6 +13,7 @@ import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.OpenQueueStateRequest;
 import io.varve.proto.internal.v1.OpenQueueStateResponse;
 import io.varve.proto.internal.v1.PagePiece;
+import io.varve.proto.internal.v1.QueuePositions;
 import io.varve.proto.internal.v1.QueueStart;
 import io.varve.proto.internal.v1.QueueStarts;
 import io.varve.proto.internal.v1.QueueStateWrite;
@@ -25,6 +26,7 @@ import io.varve.queue.state.StoredPartition;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 
@@ -116,6 +118,11 @@ public final class QueueCoordinator implements AutoCloseable {
     /** See {@link QueueStates#list}. */
     public CompletableFuture<List<QueueTopics>> list(int shard) {
         return runtime.write(shard, QueueStates::list);
+    }
+
+    /** Returns how far the queues of a shard have come (Q30). The executor parses their pages. */
+    public CompletableFuture<List<QueuePositions>> positions(int shard, Executor executor) {
+        return runtime.write(shard, QueueStates::firstPages).thenApplyAsync(StoredPartition::positions, executor);
     }
 
     private <A> CompletableFuture<A> run(String queue, Function<QueueStates, Step<A>> operation) {

@@ -384,6 +384,9 @@ public sealed interface CommandBody {
     /** Moves a restore from {@code LOADING} to {@code DONE}. A compacted topic removes the prefix of the copies, and uploads to the next (O19). */
     record FinishRestore(UUID topicId) implements CommandBody {}
 
+    /** A queue is about to store state for these topics (Q31). Unknown topics are skipped. */
+    record MarkQueueTopics(List<UUID> topicIds) implements CommandBody {}
+
     /** A removed prefix has been purged (O14). One that is not recorded as removed is skipped. */
     record ForgetPrefix(RemotePrefix prefix) implements CommandBody {}
 

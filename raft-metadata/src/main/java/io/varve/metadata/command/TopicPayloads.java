@@ -17,6 +17,7 @@ import io.varve.proto.Uuids;
 import io.varve.proto.metadata.v1.CommandType;
 import io.varve.proto.metadata.v1.ConfigChange;
 import io.varve.proto.metadata.v1.GroupConfigMode;
+import io.varve.proto.metadata.v1.MarkQueueTopics;
 import io.varve.proto.metadata.v1.ReplicaAssignment;
 import java.util.ArrayList;
 import java.util.List;
@@ -94,6 +95,16 @@ public final class TopicPayloads {
                 var in = io.varve.proto.metadata.v1.AlterGroupConfigs.parseFrom(payload);
                 return new AlterGroupConfigs(in.getGroup(), mode(in.getMode()), changes(in.getChangesList()));
             });
+
+    public static final BodyCodec<CommandBody.MarkQueueTopics> MARK_QUEUE_TOPICS = new BodyCodec<>(
+            CommandType.COMMAND_TYPE_MARK_QUEUE_TOPICS,
+            CommandBody.MarkQueueTopics.class,
+            c -> MarkQueueTopics.newBuilder()
+                    .addAllTopicIds(c.topicIds().stream().map(Uuids::toBytes).toList())
+                    .build(),
+            payload -> new CommandBody.MarkQueueTopics(MarkQueueTopics.parseFrom(payload).getTopicIdsList().stream()
+                    .map(Uuids::fromBytes)
+                    .toList()));
 
     public static final BodyCodec<AlterEntityConfigs> ALTER_ENTITY_CONFIGS = new BodyCodec<>(
             CommandType.COMMAND_TYPE_ALTER_ENTITY_CONFIGS,

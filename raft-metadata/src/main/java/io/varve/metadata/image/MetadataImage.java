@@ -18,6 +18,7 @@ import io.varve.metadata.image.MetadataRecord.OfRemote;
 import io.varve.metadata.image.MetadataRecord.OfSecurity;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
 import io.varve.metadata.image.MetadataRecord.ProducerIdsRecord;
+import io.varve.metadata.image.MetadataRecord.QueueTopicRecord;
 import io.varve.metadata.image.MetadataRecord.QuotaRecord;
 import io.varve.metadata.image.MetadataRecord.RequestRecord;
 import io.varve.metadata.image.MetadataRecord.RevocationRecord;
@@ -257,6 +258,8 @@ public record MetadataImage(
                 }
             } else if (r instanceof OfLinks fact) {
                 links = fact.in(links);
+            } else if (r instanceof QueueTopicRecord q) {
+                topics = topics.plus(topicOfPartition(q.topicId()).withQueues());
             } else if (r instanceof TopicModeRecord m) {
                 topics = topics.plus(topicOfPartition(m.topicId()).with(m.mode()));
             } else if (r instanceof TopicRemoteRecord p) {

@@ -98,6 +98,9 @@ public sealed interface MetadataRecord {
     /** The answer to a command that must not be executed twice. */
     record RequestRecord(RequestId id, long index, CommandResult answer) implements MetadataRecord {}
 
+    /** Marks a topic that a queue reads or has read (Q31). */
+    record QueueTopicRecord(UUID topicId) implements MetadataRecord {}
+
     /** Replaces the mode of a topic. */
     record TopicModeRecord(UUID topicId, TopicMode mode) implements MetadataRecord {}
 

@@ -18,6 +18,7 @@ import io.varve.metadata.image.MetadataRecord.OfRemote;
 import io.varve.metadata.image.MetadataRecord.OfSecurity;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
 import io.varve.metadata.image.MetadataRecord.ProducerIdsRecord;
+import io.varve.metadata.image.MetadataRecord.QueueTopicRecord;
 import io.varve.metadata.image.MetadataRecord.RequestRecord;
 import io.varve.metadata.image.MetadataRecord.TopicModeRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
@@ -100,6 +101,8 @@ public final class RecordCodec {
                     .setType(e.type().toProto())
                     .setName(e.name())
                     .addAllConfigs(configs(e.configs())));
+        } else if (r instanceof QueueTopicRecord q) {
+            out.setQueueTopic(Uuids.toBytes(q.topicId()));
         } else if (r instanceof TopicModeRecord m) {
             MirrorCodec.encode(m, out);
         } else if (r instanceof TopicRemoteRecord || r instanceof OfRemote) {
@@ -159,6 +162,7 @@ public final class RecordCodec {
                         EntityType.of(in.getEntityConfig().getType()),
                         in.getEntityConfig().getName(),
                         configs(in.getEntityConfig().getConfigsList()));
+            case QUEUE_TOPIC -> new QueueTopicRecord(Uuids.fromBytes(in.getQueueTopic()));
             case TOPIC_MODE -> MirrorCodec.decode(in.getTopicMode());
             case TOPIC_REMOTE, REMOTE_STORE, REMOVED_PREFIX, PREFIX_PURGED -> RemoteCodec.decode(in);
             case LINK, LINK_REMOVED, PROMOTED_TOPIC, PROMOTED_GROUP, COPIED -> MirrorCodec.decode(in);

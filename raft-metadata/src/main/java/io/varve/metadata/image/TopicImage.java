@@ -4,6 +4,7 @@ package io.varve.metadata.image;
 import io.varve.metadata.image.MetadataRecord.AbandonedRangeRecord;
 import io.varve.metadata.image.MetadataRecord.DataLossRecord;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
+import io.varve.metadata.image.MetadataRecord.QueueTopicRecord;
 import io.varve.metadata.image.MetadataRecord.TopicModeRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRemoteRecord;
@@ -29,6 +30,7 @@ import org.pcollections.TreePVector;
  * @param dataLoss the unacknowledged data-loss notices, by partition
  * @param abandoned the abandoned ranges by partition, oldest first (H13)
  * @param remote empty unless a restore created the topic, or its tiering was switched on or off
+ * @param hasQueues whether a queue reads it or has read it (Q31)
  */
 public record TopicImage(
         UUID id,
@@ -39,7 +41,8 @@ public record TopicImage(
         PSortedMap<Integer, DataLoss> dataLoss,
         PSortedMap<Integer, PVector<AbandonedRange>> abandoned,
         TopicMode mode,
-        Optional<TopicRemoteRecord> remote) {
+        Optional<TopicRemoteRecord> remote,
+        boolean hasQueues) {
 
     public TopicImage {
         // The map is already immutable when only a partition changed, which is the common case.
@@ -56,7 +59,8 @@ public record TopicImage(
                 TreePMap.empty(),
                 TreePMap.empty(),
                 TopicMode.WRITABLE,
-                Optional.empty());
+                Optional.empty(),
+                false);
     }
 
     public Optional<PartitionImage> partition(int number) {
@@ -130,6 +134,9 @@ public record TopicImage(
             records.add(new TopicModeRecord(id, mode));
         }
         remote.ifPresent(records::add);
+        if (hasQueues) {
+            records.add(new QueueTopicRecord(id));
+        }
         partitions.forEach(p -> records.add(new PartitionRecord(id, p)));
         dataLoss.values().forEach(notice -> records.add(new DataLossRecord(id, notice)));
         abandoned.values().forEach(ranges -> ranges.forEach(range -> records.add(new AbandonedRangeRecord(range))));
@@ -139,21 +146,28 @@ public record TopicImage(
     int recordCount() {
         return (mode.isWritable() ? 1 : 2)
                 + (remote.isEmpty() ? 0 : 1)
+                + (hasQueues ? 1 : 0)
                 + partitions.size()
                 + dataLoss.size()
                 + abandoned.values().stream().mapToInt(List::size).sum();
     }
 
     TopicImage describedBy(TopicRecord r) {
-        return new TopicImage(id, r.name(), r.configs(), r.durability(), partitions, dataLoss, abandoned, mode, remote);
+        return new TopicImage(
+                id, r.name(), r.configs(), r.durability(), partitions, dataLoss, abandoned, mode, remote, hasQueues);
     }
 
     TopicImage with(TopicMode next) {
-        return new TopicImage(id, name, configs, durability, partitions, dataLoss, abandoned, next, remote);
+        return new TopicImage(id, name, configs, durability, partitions, dataLoss, abandoned, next, remote, hasQueues);
     }
 
     TopicImage with(TopicRemoteRecord next) {
-        return new TopicImage(id, name, configs, durability, partitions, dataLoss, abandoned, mode, Optional.of(next));
+        return new TopicImage(
+                id, name, configs, durability, partitions, dataLoss, abandoned, mode, Optional.of(next), hasQueues);
+    }
+
+    TopicImage withQueues() {
+        return new TopicImage(id, name, configs, durability, partitions, dataLoss, abandoned, mode, remote, true);
     }
 
     TopicImage plus(PartitionImage p) {
@@ -162,7 +176,7 @@ public record TopicImage(
                     "topic " + name + ": partition " + p.partition() + " cannot follow the first " + partitions.size());
         }
         var next = p.partition() == partitions.size() ? partitions.plus(p) : partitions.with(p.partition(), p);
-        return new TopicImage(id, name, configs, durability, next, dataLoss, abandoned, mode, remote);
+        return new TopicImage(id, name, configs, durability, next, dataLoss, abandoned, mode, remote, hasQueues);
     }
 
     TopicImage plus(DataLoss notice) {
@@ -175,18 +189,28 @@ public record TopicImage(
                 dataLoss.plus(notice.partition(), notice),
                 abandoned,
                 mode,
-                remote);
+                remote,
+                hasQueues);
     }
 
     TopicImage plus(AbandonedRange range) {
         var before = abandoned(range.partition());
         var kept = before.size() < AbandonedRange.PER_PARTITION_MAX ? before : before.minus(0);
         var next = abandoned.plus(range.partition(), kept.plus(range));
-        return new TopicImage(id, name, configs, durability, partitions, dataLoss, next, mode, remote);
+        return new TopicImage(id, name, configs, durability, partitions, dataLoss, next, mode, remote, hasQueues);
     }
 
     TopicImage minusDataLoss(int partition) {
         return new TopicImage(
-                id, name, configs, durability, partitions, dataLoss.minus(partition), abandoned, mode, remote);
+                id,
+                name,
+                configs,
+                durability,
+                partitions,
+                dataLoss.minus(partition),
+                abandoned,
+                mode,
+                remote,
+                hasQueues);
     }
 }

@@ -80,6 +80,11 @@ public final class CommandTable {
             row(TopicPayloads.ALTER_CONFIGS, anyLevel(), anyNode(), ConfigCommands::alter),
             row(TopicPayloads.ALTER_GROUP_CONFIGS, level(QUEUES), anyNode(), GroupConfigCommands::alter),
             row(
+                    TopicPayloads.MARK_QUEUE_TOPICS,
+                    level(FeatureRange.SAFE_DEFAULTS),
+                    anyNode(),
+                    TopicCommands::markForQueues),
+            row(
                     TopicPayloads.ALTER_ENTITY_CONFIGS,
                     c -> EntityConfigCommands.enablesTiering(c) ? CLUSTER_COPIES : ENTITY_CONFIGS,
                     anyNode(),

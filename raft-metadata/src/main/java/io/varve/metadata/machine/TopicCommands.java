@@ -4,6 +4,7 @@ package io.varve.metadata.machine;
 import io.varve.metadata.command.CommandBody.CreatePartitions;
 import io.varve.metadata.command.CommandBody.CreateTopics;
 import io.varve.metadata.command.CommandBody.DeleteTopics;
+import io.varve.metadata.command.CommandBody.MarkQueueTopics;
 import io.varve.metadata.command.CommandBody.TopicToCreate;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.CommandResult.Rejected;
@@ -11,6 +12,7 @@ import io.varve.metadata.image.CommandResult.TopicResult;
 import io.varve.metadata.image.CommandResult.Topics;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.MetadataRecord.QueueTopicRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRemovedRecord;
 import io.varve.metadata.image.TopicImage;
@@ -24,6 +26,7 @@ import io.varve.storage.Durability;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 
 /** Commands that create and delete topics and partitions. */
 final class TopicCommands {
@@ -228,5 +231,14 @@ final class TopicCommands {
 
     private static Optional<MetadataError> refuse(ErrorReason reason, String message, String hint) {
         return Optional.of(MetadataError.of(reason, message, hint));
+    }
+
+    static CommandResult markForQueues(Draft draft, MarkQueueTopics c) {
+        for (UUID id : c.topicIds()) {
+            if (draft.image().topic(id).filter(topic -> !topic.hasQueues()).isPresent()) {
+                draft.emit(new QueueTopicRecord(id));
+            }
+        }
+        return new CommandResult.Done();
     }
 }

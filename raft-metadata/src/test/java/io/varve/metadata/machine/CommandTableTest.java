@@ -105,6 +105,7 @@ class CommandTableTest {
                 new MirrorCommand.StoreCopied(new CopiedRecord("east", "access", List.of(1L), List.of(-2L), 3), 4),
                 new CommandBody.AbandonRange(new AbandonedRange(
                         TOPIC, 1, 10, 20, 2, List.of(new AbandonedRange.Marker(7, (short) 3, true, -1)))),
+                new CommandBody.MarkQueueTopics(List.of(TOPIC)),
                 move(MoveKind.THROTTLE));
     }
 

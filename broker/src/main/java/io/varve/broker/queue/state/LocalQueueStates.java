@@ -114,6 +114,8 @@ public final class LocalQueueStates {
                 coordinator
                         .describe(request.getDescribe())
                         .thenAcceptAsync(stored -> summarize(request, stored, response), calls);
+            case POSITIONS_OF_SHARD ->
+                coordinator.positions(request.getPositionsOfShard(), calls).thenAccept(response::addAllPositions);
             case START -> coordinator.start(request.getStart());
             case LOAD -> CompletableFuture.completedFuture(request.getLoad()).thenComposeAsync(this::load, calls);
             case DELETE -> coordinator.delete(request.getDelete());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.queue.state;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.coordinator.InternalTopicCreator;
@@ -9,9 +10,11 @@ import io.varve.broker.error.Futures;
 import io.varve.broker.peer.LeaderRouter;
 import io.varve.broker.peer.LeaderRouter.Effect;
 import io.varve.broker.peer.LeaderRouter.Route;
+import io.varve.metadata.Controller;
 import io.varve.metadata.machine.FeatureLevels;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.ErrorReasons;
+import io.varve.proto.Uuids;
 import io.varve.proto.coordinator.v1.QueueHead;
 import io.varve.proto.coordinator.v1.QueuePage;
 import io.varve.proto.internal.v1.AdministerQueueStateRequest;
@@ -19,6 +22,8 @@ import io.varve.proto.internal.v1.AdministerQueueStateResponse;
 import io.varve.proto.internal.v1.OpenQueueStateRequest;
 import io.varve.proto.internal.v1.OpenQueueStateResponse;
 import io.varve.proto.internal.v1.PagePiece;
+import io.varve.proto.internal.v1.QueuePositions;
+import io.varve.proto.internal.v1.QueueStart;
 import io.varve.proto.internal.v1.QueueStarts;
 import io.varve.proto.internal.v1.QueueStateKey;
 import io.varve.proto.internal.v1.QueueStateWrite;
@@ -46,6 +51,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Loads, stores and administers the state of queues at their coordinators. It checks no ACLs. No method blocks. Futures complete on any
@@ -70,11 +76,14 @@ public final class QueueStateCalls {
     private final InternalTopic topic;
     private final LeaderRouter router;
     private final InternalTopicCreator creator;
+    private final Controller controller;
 
     // A core has one request at a time, so the node's limit for cores bounds this list.
     private List<Write> unsent = new ArrayList<>(); // guarded by this
 
-    public QueueStateCalls(LocalQueueStates local, LeaderRouter router, InternalTopicCreator creator) {
+    public QueueStateCalls(
+            LocalQueueStates local, LeaderRouter router, InternalTopicCreator creator, Controller controller) {
+        this.controller = controller;
         this.local = local;
         this.topic = local.topic();
         this.router = router;
@@ -126,8 +135,8 @@ public final class QueueStateCalls {
     /** Opens a partition's state and loads all its pages (Q2). The first use in a cluster creates the coordinators' topic. */
     public CompletableFuture<Opened> open(OpenQueueStateRequest request) {
         int shard = QueueStates.TOPIC.shardOf(request.getKey().getQueue());
-        return Futures.withBrokerErrors(ready().thenCompose(
-                        ready -> call(shard, request, OpenQueueStateResponse.class, Effect.CHANGE, local::open))
+        return Futures.withBrokerErrors(ready(Stream.of(request.getKey().getTopicId()))
+                .thenCompose(ready -> call(shard, request, OpenQueueStateResponse.class, Effect.CHANGE, local::open))
                 .thenCompose(response ->
                         load(request.getKey(), new Opened(response.getHead(), new TreeMap<>()), response.getPages())));
     }
@@ -226,6 +235,12 @@ public final class QueueStateCalls {
                 .thenApply(AdministerQueueStateResponse::getQueuesList);
     }
 
+    /** Returns how far the queues of one shard have come. */
+    public CompletableFuture<List<QueuePositions>> positions(int shard) {
+        return administer(shard, AdministerQueueStateRequest.newBuilder().setPositionsOfShard(shard))
+                .thenApply(AdministerQueueStateResponse::getPositionsList);
+    }
+
     /** Returns the partitions for which a queue has state. */
     public CompletableFuture<List<StoredQueuePartition>> describe(String queue) {
         return ifTopicExists(
@@ -245,7 +260,8 @@ public final class QueueStateCalls {
     /** See {@link QueueStates#replace}. */
     public CompletableFuture<Void> replace(QueueStarts starts) {
         var request = AdministerQueueStateRequest.newBuilder().setLoad(starts);
-        return ready().thenCompose(ready -> administer(QueueStates.TOPIC.shardOf(starts.getQueue()), request))
+        return ready(starts.getPartitionsList().stream().map(QueueStart::getTopicId))
+                .thenCompose(ready -> administer(QueueStates.TOPIC.shardOf(starts.getQueue()), request))
                 .thenAccept(done -> {});
     }
 
@@ -261,7 +277,8 @@ public final class QueueStateCalls {
 
     /** See {@link QueueStates#start}. */
     public CompletableFuture<Void> start(QueueStarts starts) {
-        return ready().thenCompose(ready -> administer(
+        return ready(starts.getPartitionsList().stream().map(QueueStart::getTopicId))
+                .thenCompose(ready -> administer(
                         QueueStates.TOPIC.shardOf(starts.getQueue()),
                         AdministerQueueStateRequest.newBuilder().setStart(starts)))
                 .thenAccept(done -> {});
@@ -284,20 +301,26 @@ public final class QueueStateCalls {
 
     private CompletableFuture<AdministerQueueStateResponse> administer(
             int shard, AdministerQueueStateRequest.Builder request) {
-        Effect effect = request.hasListShard() || request.hasDescribe() ? Effect.QUERY : Effect.CHANGE;
+        Effect effect = request.hasListShard() || request.hasDescribe() || request.hasPositionsOfShard()
+                ? Effect.QUERY
+                : Effect.CHANGE;
         return call(shard, request.build(), AdministerQueueStateResponse.class, effect, local::administer);
     }
 
     // ---- requests
 
-    private CompletableFuture<Void> ready() {
+    /** Precedes every request that can create state for these topics. */
+    private CompletableFuture<Void> ready(Stream<ByteString> topicIds) {
         Optional<Error> refusal = FeatureLevels.queueRefusal(topic.image()) // Q23
                 .map(why -> BrokerException.errorOf(why, Outcome.OUTCOME_NOT_APPLIED))
                 .or(this::batchLimitRefusal);
         if (refusal.isPresent()) {
             return CompletableFuture.failedFuture(new BrokerException(refusal.get()));
         }
-        return Futures.withBrokerErrors(creator.ready().copy().orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+        return Futures.withBrokerErrors(creator.ready()
+                .thenCompose(ready -> controller.markQueueTopics(
+                        topicIds.map(Uuids::fromBytes).toList())) // Q31
+                .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
     }
 
     private <Q extends Message, R extends Message> CompletableFuture<R> call(

@@ -17,6 +17,7 @@ import io.varve.loop.LoopThread;
 import io.varve.memory.StateMemory;
 import io.varve.metadata.Controller;
 import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.coordinator.v1.QueueHead;
@@ -71,7 +72,11 @@ class QueueStateCallsTest {
                         image,
                         new Controller(command -> new CompletableFuture<>(), image, UUID::randomUUID),
                         1,
-                        maxBatchBytes));
+                        maxBatchBytes),
+                new Controller(
+                        command -> CompletableFuture.completedFuture(null),
+                        () -> MetadataImage.EMPTY,
+                        UUID::randomUUID));
     }
 
     private static QueueCoordinator coordinator() {

@@ -5,6 +5,7 @@ import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.varve.node.metrics.Series;
+import io.varve.proto.internal.v1.QueueHold;
 import io.varve.proto.v1.QueueCounts;
 import io.varve.proto.v1.QueueDescription;
 import io.varve.proto.v1.QueuePartitionDescription;
@@ -18,8 +19,10 @@ import java.util.stream.Collectors;
  * What {@code queue describe} prints, summed for each topic of the queues that this node coordinates. <i>Thread-safe.</i>
  *
  * @param queues returns the latest sample
+ * @param holds returns the holds on the partitions that this node leads
  */
-public record QueueMetrics(Supplier<List<QueueDescription>> queues) implements MultiCollector {
+public record QueueMetrics(Supplier<List<QueueDescription>> queues, Supplier<List<QueueHold>> holds)
+        implements MultiCollector {
     /** The most pairs of a queue and a topic that one node reports. */
     static final int TOPICS_MAX = 2_000;
 
@@ -52,12 +55,24 @@ public record QueueMetrics(Supplier<List<QueueDescription>> queues) implements M
                 "varve_queue_oldest_seconds",
                 "The age of the oldest record that the queue has not finished, by its timestamp; 0 if there is none.");
         Series workers = new Series("varve_queue_workers", "Workers of the queue, on the partition that has the most.");
+        Series lost = new Series(
+                "varve_queue_lost_records",
+                "Records that a trim or retention deleted before the queue had finished them, since the queue was created or reset.");
+        Series held = new Series(
+                "varve_queue_held_records",
+                "Records past retention.ms that the partitions which this node leads keep for the queue; absent if there are none.");
+        holds.get().stream()
+                .filter(hold -> hold.getHeldRecords() > 0)
+                .forEach(hold ->
+                        held.add(Labels.of("queue", hold.getQueue(), "topic", hold.getTopic()), hold.getHeldRecords()));
         for (QueueTopic topic : topics()) {
+            lost.add(
+                    topic.labels(), topic.sum(partition -> partition.getTotals().getExpired()));
             STATES.forEach((state, count) -> records.add(topic.labels().add("state", state), topic.sum(count)));
             oldest.add(topic.labels(), topic.max(QueuePartitionDescription::getOldestAgeMs) / MILLIS);
             workers.add(topic.labels(), topic.max(QueuePartitionDescription::getWorkers));
         }
-        return new MetricSnapshots(records.gauge(), oldest.gauge(), workers.gauge());
+        return new MetricSnapshots(records.gauge(), oldest.gauge(), workers.gauge(), lost.gauge(), held.gauge());
     }
 
     private List<QueueTopic> topics() {

@@ -4,7 +4,6 @@ package io.varve.node.feature.queues;
 import io.grpc.ServiceDescriptor;
 import io.varve.broker.Broker;
 import io.varve.broker.coordinator.InternalTopic;
-import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.PartitionLookup;
 import io.varve.broker.diagnostics.TopicPurpose;
@@ -12,12 +11,16 @@ import io.varve.broker.queue.NodeQueues;
 import io.varve.broker.queue.QueueSampler;
 import io.varve.broker.queue.admin.OpenCores;
 import io.varve.broker.queue.admin.QueueLeaderCalls;
+import io.varve.broker.queue.hold.HeldPartitions;
+import io.varve.broker.queue.hold.HoldNotices;
+import io.varve.broker.queue.hold.QueueHolds;
 import io.varve.broker.queue.state.LocalQueueStates;
 import io.varve.broker.queue.state.QueueStateCalls;
 import io.varve.grpc.data.QueueForwardService;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.node.feature.Feature;
 import io.varve.node.feature.FeatureContext;
+import io.varve.node.partition.HostedPartition;
 import io.varve.proto.internal.v1.QueueForwardServiceGrpc;
 import io.varve.proto.internal.v1.QueueStateServiceGrpc;
 import io.varve.queue.QueueCoordinator;
@@ -33,9 +36,14 @@ import org.jspecify.annotations.Nullable;
 public final class QueuesFeature implements Feature.WithTopic {
     private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(10);
 
+    private static final Duration HOLD_CHECK = Duration.ofSeconds(1);
+
     private final FeatureContext node;
     private @Nullable QueueCoordinator coordinator;
     private @Nullable LocalQueueStates states;
+    private @Nullable QueueStateCalls calls;
+    private @Nullable QueueHolds holds;
+    private @Nullable HeldPartitions held;
     private @Nullable NodeQueues queues; // guarded by this
     private boolean isIsolated; // guarded by this
 
@@ -54,6 +62,24 @@ public final class QueuesFeature implements Feature.WithTopic {
                 new QueueCoordinator(QueueStates.Limits.DEFAULT, node.memory(), node.loops(), FeatureContext::failed);
         states = new LocalQueueStates(
                 coordinator, node.nodeId(), node::image, FeatureContext::log, node.calls(), node.clock());
+        calls = new QueueStateCalls(
+                states, node.router(), node.creator(QueueStates.TOPIC, FeatureRange.QUEUES), node.controller());
+        holds = new QueueHolds(node::image, calls::positions, node.controller(), node.calls());
+        held = new HeldPartitions(
+                holds,
+                node.router(),
+                () -> node.replicas().stream().map(HostedPartition::partition),
+                node.writer(),
+                node.disk());
+    }
+
+    /** Returns what retention must wait for. It is available from {@link #start} on. */
+    public QueueHolds holds() {
+        return Objects.requireNonNull(holds);
+    }
+
+    private HeldPartitions held() {
+        return Objects.requireNonNull(held);
     }
 
     @Override
@@ -83,11 +109,10 @@ public final class QueuesFeature implements Feature.WithTopic {
 
     /** Connects the node's cores to its logs, and starts to answer other nodes' calls for the state. */
     public synchronized NodeQueues connect(DataPlane data, PartitionLookup lookup) {
-        InternalTopicCreator creator = node.creator(QueueStates.TOPIC, FeatureRange.QUEUES);
         QueueCounters counters = new QueueCounters(node.metrics().registry(), System::nanoTime);
         NodeQueues started = new NodeQueues(
                 coordinator(),
-                new QueueStateCalls(states(), data.router(), creator),
+                Objects.requireNonNull(calls),
                 data,
                 lookup,
                 node::image,
@@ -95,7 +120,7 @@ public final class QueuesFeature implements Feature.WithTopic {
                 partition -> counters.observer(partition.queue()));
         queues = started;
         started.onIsolated(isIsolated);
-        node.serve(QueueStateGrpcService.of(states(), new QueueLeaderCalls(started.cores())));
+        node.serve(QueueStateGrpcService.of(states(), new QueueLeaderCalls(started.cores()), held()));
         collect(counters, started.cores());
         return started;
     }
@@ -116,7 +141,9 @@ public final class QueuesFeature implements Feature.WithTopic {
             var expiring = broker.queues().admin().expireDeadLetters();
         });
         QueueSampler sampler = new QueueSampler(coordinator(), broker.queues().admin());
-        node.metrics().collect(new QueueMetrics(sampler::latest));
+        node.metrics().collect(new QueueMetrics(sampler::latest, held()::latest));
+        broker.diagnostics().add(new HoldNotices(held(), broker.queues().admin(), node::image, System::nanoTime));
+        node.every("checking the holds of queues", HOLD_CHECK, held()::check);
         node.every("sampling queues", SAMPLE_INTERVAL, () -> {
             var sampling = sampler.sample();
         });

@@ -56,7 +56,7 @@ class QueueMetricsTest {
                 .setOldestAgeMs(-1)
                 .setRecords(QueueCounts.newBuilder().setDelayed(4));
 
-        assertThat(rows(new QueueMetrics(() -> List.of(queue.build()))))
+        assertThat(rows(new QueueMetrics(() -> List.of(queue.build()), List::of)))
                 .containsEntry("varve_queue_records mailers unread mails", 6.0)
                 .containsEntry("varve_queue_records mailers delayed mails", 5.0)
                 .containsEntry("varve_queue_oldest_seconds mailers mails", 1.5)

@@ -4,7 +4,7 @@ package io.varve.queue.core;
 import io.varve.proto.coordinator.v1.QueueHead;
 import io.varve.queue.core.QueueObserver.Outcome;
 
-/** Follows the log start offset. Retention does not wait for a queue, so unfinished records below it are done (Q16). */
+/** Follows the log start offset. Unfinished records below it are lost, and count as done (Q16). */
 final class LogStartTracker {
     private final CoreContext context;
     private final RunTable table;

@@ -34,7 +34,7 @@ public final class PageBitmaps {
     PageBitmaps() {}
 
     /** Returns the number under which a page's bitmap is stored. */
-    static long numberOf(long page) {
+    public static long numberOf(long page) {
         return -1 - page;
     }
 

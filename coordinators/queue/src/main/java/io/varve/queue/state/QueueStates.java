@@ -271,6 +271,15 @@ public final class QueueStates implements StateMachine {
         return Step.of(List.of(), found);
     }
 
+    /** Returns every head with only its lowest page, which is enough for {@link StoredPartition#positions}. */
+    public Step<List<StoredPartition>> firstPages() {
+        List<StoredPartition> found = new ArrayList<>();
+        table.heads()
+                .forEach((partition, stored) ->
+                        found.add(new StoredPartition(partition, stored.head(), table.firstPage(partition))));
+        return Step.of(List.of(), found);
+    }
+
     /** Returns the queues that have state, with their topics, ordered by name. */
     public Step<List<QueueTopics>> list() {
         Map<String, Set<UUID>> byQueue = new LinkedHashMap<>();

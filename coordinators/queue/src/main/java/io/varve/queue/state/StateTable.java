@@ -4,6 +4,7 @@ package io.varve.queue.state;
 import com.google.protobuf.ByteString;
 import io.varve.proto.internal.v1.NumberedPage;
 import io.varve.proto.internal.v1.PagePiece;
+import io.varve.queue.core.PageBitmaps;
 import io.varve.queue.core.QueuePartition;
 import io.varve.queue.state.StateRecord.StoredHead;
 import java.util.ArrayDeque;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The heads and pages of one shard, in key order, which can be rolled back to any offset that is not committed yet. <i>Not thread-safe.</i> */
@@ -107,6 +109,19 @@ final class StateTable {
             bytes += next.getSerializedSize();
         }
         return piece.build();
+    }
+
+    /** Returns the lowest page that is not void, behind its bitmap if it has one. */
+    List<NumberedPage> firstPage(QueuePartition partition) {
+        List<NumberedPage> first = pages(partition, 0, 1).getPagesList();
+        if (first.isEmpty()) {
+            return first;
+        }
+        long bitmap = PageBitmaps.numberOf(first.get(0).getNumber());
+        return Stream.concat(
+                        pages(partition, bitmap, 1).getPagesList().stream().filter(page -> page.getNumber() == bitmap),
+                        first.stream())
+                .toList();
     }
 
     /** Returns tombstones for at most this many void pages. */

@@ -7,12 +7,15 @@ import io.varve.proto.coordinator.v1.QueuePage;
 import io.varve.proto.coordinator.v1.StoredRun;
 import io.varve.proto.coordinator.v1.StoredState;
 import io.varve.proto.internal.v1.NumberedPage;
+import io.varve.proto.internal.v1.QueuePosition;
+import io.varve.proto.internal.v1.QueuePositions;
 import io.varve.proto.internal.v1.StoredQueuePartition;
 import io.varve.proto.v1.QueueCounts;
 import io.varve.proto.v1.QueuePartitionDescription;
 import io.varve.proto.v1.QueueTotals;
 import io.varve.queue.core.PageBitmaps;
 import io.varve.queue.core.QueuePartition;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -62,6 +65,38 @@ public record StoredPartition(QueuePartition partition, QueueHead head, List<Num
                         .setTotals(QueueTotals.newBuilder()
                                 .setDiscarded(head.getDiscarded())
                                 .setExpired(head.getExpired())))
+                .build();
+    }
+
+    /** Summarizes the result of {@link QueueStates#firstPages} by queue and topic (Q30). */
+    public static List<QueuePositions> positions(List<StoredPartition> all) {
+        Map<List<Object>, QueuePositions.Builder> byTopic = new LinkedHashMap<>();
+        for (StoredPartition one : all) {
+            QueuePartition key = one.partition;
+            byTopic.computeIfAbsent(
+                            List.of(key.queue(), key.topicId()),
+                            absent -> QueuePositions.newBuilder()
+                                    .setQueue(key.queue())
+                                    .setTopicId(Uuids.toBytes(key.topicId()))
+                                    .setInitialPartitions(one.head.getInitialPartitions()))
+                    .putPartitions(key.partition(), one.position());
+        }
+        return byTopic.values().stream().map(QueuePositions.Builder::build).toList();
+    }
+
+    private QueuePosition position() {
+        long first = head.getEndOffset();
+        for (Map.Entry<Long, QueuePage> page : parsedPages().entrySet()) {
+            List<StoredRun> runs = page.getValue().getRunsList();
+            first = Math.min(
+                    first,
+                    page.getKey() * PAGE_OFFSETS
+                            + (runs.isEmpty() ? PAGE_OFFSETS : runs.get(0).getFirst()));
+        }
+        return QueuePosition.newBuilder()
+                .setFirstUnfinishedOffset(first)
+                .setEndOffset(head.getEndOffset())
+                .setExpired(head.getExpired())
                 .build();
     }
 

@@ -27,8 +27,9 @@ import java.util.function.BiConsumer;
 import java.util.function.IntToLongFunction;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
-/** Decodes the committed records of {@code __queue_state}, and passes them and the events of queues to the invariants I39 to I44 and L11. */
+/** Decodes the committed records of {@code __queue_state}, and passes them and the events of queues to the invariants I39 to I44, I62, L11 and L20. */
 final class QueueChecks implements QueueEvents {
     private record Granted(QueuePartition partition, Receipt receipt) {}
 
@@ -42,6 +43,7 @@ final class QueueChecks implements QueueEvents {
     private final NothingSkipped skips;
     private final DeadOnce dead;
     private final QueuesDrain liveness;
+    private final RetentionWaits retention;
     private final List<QueueInvariant> invariants;
     private final Map<Granted, Terms> grants = new HashMap<>();
     private final Map<StateKey, NavigableSet<Long>> stateOffsets = new HashMap<>();
@@ -55,13 +57,15 @@ final class QueueChecks implements QueueEvents {
         this.skips = new NothingSkipped(evidence);
         this.dead = new DeadOnce(evidence);
         this.liveness = new QueuesDrain(evidence, order);
-        this.invariants = List.of(holders, new AcksStay(evidence), skips, failures, dead, order);
+        this.retention = new RetentionWaits(evidence);
+        this.invariants = List.of(holders, new AcksStay(evidence), skips, failures, dead, order, retention);
         truth.onLoss = this::reload;
     }
 
-    /** Returns what is missing at the end of a run (L11). */
+    /** Returns what is missing at the end of a run (L11, L20). */
     List<Violation> missing() {
-        return liveness.missing();
+        return Stream.concat(liveness.missing().stream(), retention.missing().stream())
+                .toList();
     }
 
     /** The last look. A core that has opened its state has had the time to store a truncation. */
@@ -71,6 +75,7 @@ final class QueueChecks implements QueueEvents {
             if (state != null) {
                 history.comparedEpoch = state.head().getLeaderEpoch();
                 skips.checkAll(history, state);
+                retention.check(history, state);
             }
         }
     }
@@ -233,6 +238,16 @@ final class QueueChecks implements QueueEvents {
     @Override
     public void startSeen(LogId id, long offset) {
         truth.startSeen(id, offset);
+    }
+
+    @Override
+    public void mayDelete(LogId id, long offset) {
+        retention.mayDelete(id, offset);
+    }
+
+    @Override
+    public void retaining(LogId id, long expiredOffset) {
+        retention.retaining(id, expiredOffset);
     }
 
     @Override

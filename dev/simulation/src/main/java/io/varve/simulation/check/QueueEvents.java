@@ -73,6 +73,12 @@ public interface QueueEvents {
     /** A core is told that the log starts at this offset. */
     void startSeen(LogId id, long offset);
 
+    /** A trim, a size limit or a link may delete the records below this offset, even if they are unfinished. */
+    void mayDelete(LogId id, long offset);
+
+    /** A leader begins a pass of retention. Its previous pass has found the records below this offset expired. */
+    void retaining(LogId id, long expiredOffset);
+
     /** Whether a compaction of {@code __queue_state} up to {@code cleanEndOffset} removes this record. */
     boolean isObsolete(LogId shard, long offset, ByteBuffer key, boolean isTombstone, long cleanEndOffset);
 

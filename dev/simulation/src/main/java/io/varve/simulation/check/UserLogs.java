@@ -56,6 +56,9 @@ public final class UserLogs extends Invariant {
 
         /** Returns the highest log start that trims and retention allow. */
         long deletableOffset(LogId id);
+
+        /** Returns the highest log start that an operator or the source of a mirror has asked for. */
+        long trimOffset(LogId id);
     }
 
     private record Place(LogId id, BatchSeen batch) {}

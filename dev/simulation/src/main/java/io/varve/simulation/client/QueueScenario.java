@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
  * @param jobs the topic that gets the records with keys and due times
  */
 public record QueueScenario(String jobs, List<Queue> queues) {
-    /** The topic with keys and due times. It has no retention, so that no record is done merely because it is old. */
+    /** The topic with keys and due times. Only retention by time applies to it, which must wait for the queues. */
     public static final String JOBS = "jobs";
 
     public static final int JOB_PARTITIONS = 2;

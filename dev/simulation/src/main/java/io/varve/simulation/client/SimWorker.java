@@ -44,6 +44,7 @@ public final class SimWorker {
     private final Map<Integer, WorkerLine> lines = new TreeMap<>();
     private MetadataImage image = MetadataImage.EMPTY;
     private int incarnation;
+    private boolean isAway;
 
     public SimWorker(
             ClientHost host,
@@ -60,15 +61,20 @@ public final class SimWorker {
         this.events = events;
     }
 
+    /** A worker that is away has no connections, so its queue falls behind. */
+    public void setAway(boolean away) {
+        isAway = away;
+    }
+
     /** Attaches to the leaders, by metadata that is sometimes out of date, and does so periodically from now on. */
     public void start() {
-        if (!phase.isCalm() && host.chance(ONE_IN_DEATH) == 0) {
+        if (isAway || (!phase.isCalm() && host.chance(ONE_IN_DEATH) == 0)) {
             incarnation++;
             lines.values().forEach(WorkerLine::close);
         }
         lines.values().forEach(WorkerLine::closeIfStale);
         image = phase.isCalm() || host.chance(3) > 0 ? view.committed() : image;
-        for (QueueScenario.Source source : queue.sources()) {
+        for (QueueScenario.Source source : isAway ? List.<QueueScenario.Source>of() : queue.sources()) {
             image.topic(source.topic()).ifPresent(topic -> {
                 QueuePartition partition = new QueuePartition(queue.name(), topic.id(), source.partition());
                 WorkerLine line = leader(partition);

@@ -4,13 +4,17 @@ package io.varve.simulation.node;
 import com.google.protobuf.Message;
 import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.queue.hold.QueueHolds;
 import io.varve.coordinator.core.CoordinatorException;
 import io.varve.loop.Loop;
 import io.varve.memory.StateShare;
+import io.varve.metadata.Controller;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.node.registration.ProducerIdBlocks;
 import io.varve.proto.ErrorReasons;
+import io.varve.proto.internal.v1.AdministerQueueStateRequest;
 import io.varve.proto.internal.v1.OpenQueueStateRequest;
+import io.varve.proto.internal.v1.QueuePositions;
 import io.varve.proto.internal.v1.QueueStateWrite;
 import io.varve.proto.internal.v1.ReadQueuePagesRequest;
 import io.varve.proto.v1.Error;
@@ -34,12 +38,14 @@ import io.varve.simulation.client.QueueScenario;
 import io.varve.simulation.engine.NetStream;
 import io.varve.simulation.engine.SimRandom;
 import io.varve.storage.LogId;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The queue coordinator of a simulated process and the cores of the partitions that it leads, on one loop. */
@@ -56,6 +62,8 @@ final class NodeQueues implements LeaderHost {
     final NodeCalls calls;
     final ProducerIdBlocks producerIds;
     final LeaderCores cores;
+    final Controller controller;
+    private final QueueHolds holds;
 
     private final NodeWorld world;
     private final QueueCoordinator coordinator;
@@ -64,7 +72,13 @@ final class NodeQueues implements LeaderHost {
     private long latestWallMillis;
     private boolean isIsolated;
 
-    NodeQueues(SimHost host, NodeWorld world, RunningNode node, FrontDoor front, Loop.Factory loops) {
+    NodeQueues(
+            SimHost host,
+            NodeWorld world,
+            RunningNode node,
+            FrontDoor front,
+            Controller controller,
+            Loop.Factory loops) {
         this.node = node;
         this.world = world;
         this.scenario = QueueScenario.draw(world.random());
@@ -84,6 +98,8 @@ final class NodeQueues implements LeaderHost {
                 this,
                 new PendingBudget(PENDING_BYTES, coordinator.pool()),
                 LeaderCores.Limits.DEFAULT);
+        this.controller = controller;
+        this.holds = new QueueHolds(node::image, this::positions, controller, Runnable::run);
         coordinator.onEndOfTurn(() -> {
             var unused = now();
             cores.endOfTurn();
@@ -130,12 +146,54 @@ final class NodeQueues implements LeaderHost {
         return world.log().committed().topic(topicId).isEmpty();
     }
 
+    // ---- retention
+
+    /** Runs a pass of retention when the coordinators have answered. */
+    void retain(Consumer<ToLongFunction<LogId>> pass) {
+        for (HostedReplica each : node.replicas().all()) {
+            LogId id = each.partition().id();
+            if (node.image()
+                    .partition(id.topicId(), id.partition())
+                    .filter(one -> one.leader() == node.nodeId())
+                    .isPresent()) {
+                events().retaining(id, each.partition().hold().expiredOffset());
+            }
+        }
+        var unused = holds.retain(pass).exceptionally(failure -> {
+            failed("retention", failure);
+            return null;
+        });
+    }
+
+    @SuppressWarnings("unchecked")
+    private CompletableFuture<List<QueuePositions>> positions(int shard) {
+        CompletableFuture<List<QueuePositions>> positions = new CompletableFuture<>();
+        call(
+                topic.leader(shard),
+                AdministerQueueStateRequest.newBuilder()
+                        .setPositionsOfShard(shard)
+                        .build(),
+                answer -> {
+                    if (answer instanceof Error error) {
+                        events().count("unanswered questions of retention", 1);
+                        positions.completeExceptionally(new BrokerException(error));
+                    } else {
+                        positions.complete((List<QueuePositions>) answer);
+                    }
+                });
+        return positions;
+    }
+
     // ---- the coordinator
 
     /** Sends a request to a queue's coordinator. The reply receives the response or an {@link Error}. */
     void callCoordinator(String queue, Message request, Consumer<Object> reply) {
+        call(topic.coordinatorOf(queue), request, reply);
+    }
+
+    private void call(int leader, Message request, Consumer<Object> reply) {
         calls.call(
-                topic.coordinatorOf(queue) == 0 ? node.nodeId() : topic.coordinatorOf(queue),
+                leader == 0 ? node.nodeId() : leader,
                 new QueueRequest.State(request),
                 CALL_TIMEOUT_NANOS,
                 answer -> reply.accept(
@@ -156,6 +214,9 @@ final class NodeQueues implements LeaderHost {
         if (request instanceof OpenQueueStateRequest open) {
             topic.imageChanged();
             return coordinator.open(open);
+        }
+        if (request instanceof AdministerQueueStateRequest ask) {
+            return coordinator.positions(ask.getPositionsOfShard(), Runnable::run);
         }
         return request instanceof QueueStateWrite write
                 ? coordinator.write(write)

@@ -21,12 +21,14 @@ import io.varve.simulation.check.MqttChecks;
 import io.varve.simulation.engine.SimRandom;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.LogId;
+import io.varve.storage.LogSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The partitions of a simulated process: a node's own classes, on loops in virtual time, seen by the checks. */
@@ -145,9 +147,12 @@ final class NodeReplicas implements NodeFacts, PartitionEvents {
     }
 
     /** What a node does from time to time: retention; and what a person asks for now and then. */
-    void maintain(Ages ages, SimRandom random) {
+    void maintain(Ages ages, ToLongFunction<LogId> heldOffsets, SimRandom random) {
         for (HostedReplica each : watch.all()) {
             Partition partition = each.partition();
+            if (each.log().settings().retentionBytes() != LogSettings.UNLIMITED) {
+                node.events().queues().mayDelete(partition.id(), Long.MAX_VALUE);
+            }
             boolean isKept = isTiering // Its scenario has an operator for trims.
                     || partition.name().startsWith("__")
                     || partition
@@ -156,14 +161,19 @@ final class NodeReplicas implements NodeFacts, PartitionEvents {
             if (!isKept && random.nextInt(ONE_IN_TRIM) == 0) {
                 long start = each.log().logStartOffset();
                 long length = Math.max(0, partition.highWatermark() - start);
-                var unused = partition
-                        .trim(start + random.nextLong(length + 1))
-                        .thenAccept(answer -> watch.trimAnswered(partition.id(), answer));
+                long offset = start + random.nextLong(length + 1);
+                node.events().queues().mayDelete(partition.id(), offset);
+                var unused = partition.trim(offset).thenAccept(answer -> watch.trimAnswered(partition.id(), answer));
             } else {
+                partition.hold().moveTo(heldOffsets.applyAsLong(partition.id()));
                 // H19: the scrubber replaces the snapshots that faults have prevented or damaged.
                 var unused = partition.maintain(ages).thenCompose(start -> partition.addMissingSnapshot(0));
             }
         }
+    }
+
+    List<HostedReplica> all() {
+        return List.copyOf(watch.all());
     }
 
     /** Completes when nothing of them is under way any more. */

@@ -19,10 +19,14 @@ import java.util.List;
 
 /** The workers of a run with queues, their producer, and the topics that they need. */
 final class QueueTraffic {
-    /** These topics have no retention. */
+    /** These topics have no size limit. */
     static final List<String> TOPICS = List.of(QueueScenario.JOBS, QueueScenario.DEAD_LETTERS);
 
     private static final long AGAIN_NANOS = 500_000_000L;
+
+    /** Long enough for a leader to close the state of a queue without workers (Q2). */
+    private static final long AWAY_NANOS_MAX = 16_000_000_000L;
+
     private static final int REPLICAS = 3;
     private static final int STATE_BATCH_BYTES = 16_000;
 
@@ -56,6 +60,7 @@ final class QueueTraffic {
         }
         SimRandom random = world.random().stream("queue traffic");
         createTopics(random.nextBoolean() ? Durability.FLUSHED : Durability.WRITTEN);
+        SimRandom absences = world.random().stream("absent workers");
         QueueEvents events = world.checker().queues();
         events.wallClocks(world::wallMillis);
         for (QueueScenario.Queue queue : scenario.queues()) {
@@ -64,8 +69,16 @@ final class QueueTraffic {
             long lateNanos = world.plan().shape().tiering() && random.nextInt(3) == 0
                     ? random.nextLong(world.plan().shape().calmNanos())
                     : 0;
+            long calmNanos = world.plan().shape().calmNanos();
+            long awayNanos = absences.nextLong(Math.min(calmNanos, AWAY_NANOS_MAX));
+            long leaveNanos = absences.nextLong(calmNanos - awayNanos);
+            boolean leaves = absences.chance(0.4);
             for (boolean isHolder : List.of(false, true, random.nextBoolean())) {
                 SimWorker worker = new SimWorker(world.newClient(), view, queue, isHolder, phase, events);
+                if (leaves) {
+                    world.scheduler().after(leaveNanos, "a worker leaves", () -> worker.setAway(true));
+                    world.scheduler().after(leaveNanos + awayNanos, "a worker returns", () -> worker.setAway(false));
+                }
                 if (lateNanos == 0) {
                     worker.start();
                 } else {

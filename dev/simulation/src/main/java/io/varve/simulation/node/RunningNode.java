@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.node;
 
+import io.varve.loop.Ages;
 import io.varve.loop.Loop;
 import io.varve.metadata.DiskSpace;
 import io.varve.metadata.VoterSet;
@@ -26,6 +27,7 @@ import io.varve.node.registration.BrokerSession;
 import io.varve.node.registration.ProducerIdBlocks;
 import io.varve.replication.LoopGroup;
 import io.varve.replication.Partition;
+import io.varve.replication.RetentionHold;
 import io.varve.replication.link.NodeIdentity;
 import io.varve.replication.link.ProtocolRange;
 import io.varve.replication.port.Resignation;
@@ -47,6 +49,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** One process of a simulated node, from its start to its end: everything that is forgotten with it. */
@@ -166,7 +169,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
             groups.attach(new NodeTransactions(host, world, this, front, this::openLoop));
         }
         if (world.plan().shape().queues()) {
-            groups.attach(new NodeQueues(host, world, this, front, this::openLoop));
+            groups.attach(new NodeQueues(host, world, this, front, control.controller(), this::openLoop));
         }
         if (world.plan().shape().mqtt()) {
             groups.attach(new SimMqtt(host, world, this, this::openLoop));
@@ -199,8 +202,16 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
     }
 
     private void maintain() {
-        if (directory.failure().isEmpty()) {
-            replicas.maintain(loop.clock().ages(), host.random());
+        Ages ages = loop.clock().ages();
+        Consumer<ToLongFunction<LogId>> pass = heldOffsets -> {
+            if (isAlive() && directory.failure().isEmpty()) {
+                replicas.maintain(ages, heldOffsets, host.random());
+            }
+        };
+        if (world.plan().shape().queues()) {
+            groups.queues().retain(pass);
+        } else {
+            pass.accept(id -> RetentionHold.NONE);
         }
     }
 

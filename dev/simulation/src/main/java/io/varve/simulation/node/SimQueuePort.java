@@ -2,6 +2,7 @@
 package io.varve.simulation.node;
 
 import com.google.protobuf.Message;
+import io.varve.broker.error.BrokerException;
 import io.varve.coordinator.core.Done;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.coordinator.v1.DeadLetterBatch;
@@ -46,6 +47,18 @@ final class SimQueuePort implements QueuePort {
 
     @Override
     public void open() {
+        var unused = queues.controller
+                .markQueueTopics(List.of(core.partition().topicId())) // Q31
+                .whenComplete((done, failure) -> {
+                    if (failure == null) {
+                        openState();
+                    } else {
+                        core.post(open -> open.onOpenFailed(BrokerException.errorOf(failure)));
+                    }
+                });
+    }
+
+    private void openState() {
         boolean startsAtLatest = queues.scenario.queue(core.partition().queue()).startsAtLatest();
         int partitions = queues.node
                 .image()

@@ -74,6 +74,8 @@ final class Coverage {
                         "logs: acknowledgements checked after a loss",
                         "queues: deliveries checked after a loss",
                         "queues: leader changes with stored locks",
+                        "queues: passes of retention held",
+                        "queues: unanswered questions of retention",
                         "queues: FENCED_STATE_EPOCH",
                         "queues: POLICY_VIOLATION");
             case MQTT ->

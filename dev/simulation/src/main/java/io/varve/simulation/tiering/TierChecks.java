@@ -214,6 +214,11 @@ public final class TierChecks implements UserLogs.Observer, UserLogs.Tiers {
         return deletableOffset(log(id));
     }
 
+    @Override
+    public long trimOffset(LogId id) {
+        return log(id).trimOffset();
+    }
+
     /** Returns the committed end offset. */
     public long endOffset(LogId id) {
         return log(id).history.endOffset();

@@ -5,6 +5,7 @@ import io.varve.loop.Ages;
 import io.varve.proto.tiering.v1.ManifestOrBuilder;
 import io.varve.proto.tiering.v1.ObjectEntry;
 import io.varve.replication.LocalLog;
+import io.varve.replication.RetentionHold;
 import io.varve.replication.WriteMode;
 import io.varve.storage.LogSettings;
 
@@ -21,6 +22,15 @@ record Expiry(Ages ages, long localExpiredOffset, LogSettings settings) {
 
     /** Returns the log start that the current settings call for. It accepts a manifest or its summary. */
     long start(ManifestOrBuilder manifest, LocalLog local) {
+        return start(manifest, local, local.hold().offset());
+    }
+
+    /** As {@link #start(ManifestOrBuilder, LocalLog)}, if no queue held any record. */
+    long startWithoutHold(ManifestOrBuilder manifest, LocalLog local) {
+        return start(manifest, local, RetentionHold.NONE);
+    }
+
+    private long start(ManifestOrBuilder manifest, LocalLog local, long heldOffset) {
         LogSettings current = local.settings();
         long start = manifest.getLogStartOffset();
         if (local.mode() == WriteMode.MIRROR || current.compaction().enabled()) { // O20, O16
@@ -32,6 +42,7 @@ record Expiry(Ages ages, long localExpiredOffset, LogSettings settings) {
             boolean isBeyondSize =
                     current.retentionBytes() != LogSettings.UNLIMITED && remainingBytes >= current.retentionBytes();
             boolean isBeyondAge = current.retentionMillis() != LogSettings.UNLIMITED
+                    && entry.getEndOffset() <= heldOffset // Q30
                     && Manifests.newestMillis(entry) < ages.cutoff(current.retentionMillis());
             if (!isBeyondSize && !isBeyondAge) {
                 return start;
@@ -58,8 +69,8 @@ record Expiry(Ages ages, long localExpiredOffset, LogSettings settings) {
                 && local.settings().retentionMillis() != LogSettings.UNLIMITED;
     }
 
-    /** Whether no remote record is retained any longer. */
+    /** Whether all remote records are past retention, even if a queue holds some. */
     boolean coversAll(ManifestOrBuilder manifest, LocalLog local) {
-        return start(manifest, local) >= manifest.getEndOffset();
+        return startWithoutHold(manifest, local) >= manifest.getEndOffset();
     }
 }

@@ -166,10 +166,11 @@ final class TierCore implements RemoteLog {
             expiry = next;
             Manifest known = summary;
             if (isClaimed && known != null && local.stableOffset() >= 0) {
+                local.hold().remoteExpired(expiry.startWithoutHold(known, local));
                 boolean isStoreLate = isExpiryPending || !error.isEmpty();
                 if (isCompacted) {
                     decide(local.startOffset()); // O16
-                } else if (isStoreLate && expiry.coversAll(known, local)) { // O8
+                } else if (isStoreLate && expiry.start(known, local) >= known.getEndOffset()) { // O8
                     decide(expiry.start(known, local));
                 }
                 isExpiryPending = expiry.start(known, local) > known.getLogStartOffset()

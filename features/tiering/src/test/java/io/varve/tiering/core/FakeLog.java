@@ -9,6 +9,7 @@ import io.varve.record.TransactionMarker;
 import io.varve.replication.LocalLog;
 import io.varve.replication.OpenTransactions;
 import io.varve.replication.RemoteLog;
+import io.varve.replication.RetentionHold;
 import io.varve.replication.TierSettings;
 import io.varve.replication.WriteMode;
 import io.varve.replication.producer.ProducerStates;
@@ -29,6 +30,7 @@ import java.util.function.LongConsumer;
 
 /** A leader's log in which every batch has one offset. */
 final class FakeLog implements LocalLog {
+    private final RetentionHold hold = new RetentionHold();
     static final UUID TOPIC = new UUID(7, 7);
     static final int BATCH_BYTES = batch(0, 0).limit();
 
@@ -146,6 +148,11 @@ final class FakeLog implements LocalLog {
     @Override
     public LogSettings settings() {
         return settings;
+    }
+
+    @Override
+    public RetentionHold hold() {
+        return hold;
     }
 
     @Override

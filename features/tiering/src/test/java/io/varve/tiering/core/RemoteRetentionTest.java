@@ -43,6 +43,25 @@ class RemoteRetentionTest extends TieringFixture {
     }
 
     @Test
+    void shouldKeepExpiredObjectsThatAQueueHoldsUnlessTheSizeLimitDeletesThem() {
+        retain(LogSettings.UNLIMITED, 100);
+        RemoteLog remote = lead(log.append(16, 1000));
+        log.hold().moveTo(6);
+
+        expire(remote, 5000, 0);
+        assertThat(remote.status().logStartOffset()).isEqualTo(4);
+        assertThat(log.hold().expiredOffset()).isEqualTo(16);
+
+        retain(8L * FakeLog.BATCH_BYTES, 100);
+        expire(remote, 5000, 0);
+        assertThat(remote.status().logStartOffset()).isEqualTo(8);
+
+        log.hold().moveTo(16);
+        expire(remote, 5000, 0);
+        assertThat(storedKeys()).isEmpty();
+    }
+
+    @Test
     void shouldCountTheBytesThatBothTiersHaveOnce() {
         RemoteLog remote = lead(log.append(16, 1));
         log.append(2, 1);
