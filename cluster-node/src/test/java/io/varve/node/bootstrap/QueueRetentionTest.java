@@ -129,7 +129,7 @@ class QueueRetentionTest {
 
     @Test
     void shouldNameAQueueWhoseJobsHaveWaitedForADayLongBeforeTheyExpire() throws Exception {
-        cluster.start(directory, 1);
+        cluster.nodes.add(TestNode.start(directory));
         for (int hours : List.of(23, 25)) {
             String name = "after" + hours;
             node().create(TestNode.topic(name, 1, 1));
