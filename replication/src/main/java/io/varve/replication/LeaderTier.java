@@ -90,7 +90,7 @@ final class LeaderTier implements LocalLog {
     long retentionStart(Ages ages, long highWatermark) throws LogException {
         long localStart = log.localStartOffset();
         if (mode != WriteMode.MIRROR) { // O20
-            long expired = log.retentionStart(ages, highWatermark);
+            long expired = hold().retentionStart(log, ages, highWatermark);
             remote.expire(ages, expired > localStart ? expired : 0); // O7, O8
         }
         RemoteLog.Status status = remote.status();
@@ -104,6 +104,8 @@ final class LeaderTier implements LocalLog {
         long aged = ageMillis == LogSettings.UNLIMITED || ages.cutoff(ageMillis) <= 0
                 ? 0
                 : Math.min(uploaded, remote.uploadedBefore(ages.cutoff(ageMillis)));
+        // Q30: a queue can read its expired records from the store.
+        aged = mode == WriteMode.MIRROR ? aged : Math.max(aged, Math.min(uploaded, hold().localExpiredOffset()));
         return Math.max(
                 Math.max(aged, Math.min(highWatermark, status.logStartOffset())), // O7
                 log.retentionStart(ages, uploaded, limits.localRetentionBytes(), limits.localRetentionMillis()));
@@ -187,6 +189,11 @@ final class LeaderTier implements LocalLog {
     @Override
     public LogSettings settings() {
         return log.settings();
+    }
+
+    @Override
+    public RetentionHold hold() {
+        return partition.hold();
     }
 
     @Override

@@ -43,6 +43,8 @@ public interface LocalLog {
     /** Returns the current settings, with the compaction and the total retention, which is unlimited during a hold. */
     LogSettings settings();
 
+    RetentionHold hold();
+
     /** Returns the local start, which may be inside a batch. */
     long startOffset();
 

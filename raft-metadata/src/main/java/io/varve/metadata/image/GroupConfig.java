@@ -93,6 +93,11 @@ public record GroupConfig(SortedMap<String, String> values) {
         return value(GroupConfigCatalog.ISOLATION_LEVEL).equals("read_committed");
     }
 
+    /** Returns whether retention by time waits for the queue's unfinished records (Q30). */
+    public boolean holdsRetention() {
+        return !"false".equals(values.get(GroupConfigCatalog.HOLDS_RETENTION));
+    }
+
     public int lockMillis() {
         return number(GroupConfigCatalog.LOCK_DURATION_MS);
     }

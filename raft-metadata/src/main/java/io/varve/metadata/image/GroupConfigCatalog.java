@@ -36,6 +36,7 @@ public final class GroupConfigCatalog {
     public static final String DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
     public static final String DELIVERY_COUNT_LIMIT = "share.delivery.count.limit";
     public static final String HEARTBEAT_INTERVAL_MS = "share.heartbeat.interval.ms";
+    public static final String HOLDS_RETENTION = "queue.holds.retention";
     public static final String ISOLATION_LEVEL = "share.isolation.level";
     public static final String LOCKS = "queue.locks";
     public static final String LOCK_DURATION_MS = "share.record.lock.duration.ms";
@@ -59,7 +60,7 @@ public final class GroupConfigCatalog {
     private static final Duration LOOK_BACK_MAX = Duration.ofDays(100 * 365);
     private static final SortedMap<String, TopicConfigKey> KEYS = keys();
 
-    private static final Set<String> FROM_SAFE_DEFAULTS = Set.of(DEAD_LETTERS);
+    private static final Set<String> FROM_SAFE_DEFAULTS = Set.of(DEAD_LETTERS, HOLDS_RETENTION);
 
     private GroupConfigCatalog() {}
 
@@ -86,6 +87,11 @@ public final class GroupConfigCatalog {
                         "Where the queue starts in a topic that it has not read before: at the end (latest), at the"
                                 + " start (earliest), or at the first record that is younger than a duration"
                                 + " (by_duration:PT1H). Partitions that are added later are read from their start."),
+                words(
+                        HOLDS_RETENTION,
+                        List.of("true", "false"),
+                        "Whether retention by time waits for the records that the queue has not finished. With"
+                                + " 'false', it deletes them, and they are reported as lost. It needs feature level 15."),
                 words(
                         ISOLATION_LEVEL,
                         List.of("read_committed", "read_uncommitted"),

@@ -235,7 +235,7 @@ record QueueDescriptions(QueueCluster cluster) {
     }
 
     /** @param beginsAtStart whether the queue will read the whole partition, if it has not read it yet */
-    private static void addLog(
+    private void addLog(
             QueuePartitionDescription.Builder one, OffsetResult start, OffsetResult end, boolean beginsAtStart) {
         if (start.hasError() || end.hasError()) {
             if (!one.hasError()) {
@@ -252,8 +252,28 @@ record QueueDescriptions(QueueCluster cluster) {
                     + counts.getBlocked()
                     + counts.getDead();
             long readEnd = Math.max(one.getEndOffset(), start.getOffset()); // Q16
+            if (one.getEndOffset() != UNKNOWN && !isMirror(one.getTopic())) {
+                addUncountedLoss(one, unfinished - counts.getDead(), readEnd);
+            }
             one.setLag(Math.min(unfinished, readEnd - start.getOffset()) + Math.max(0, end.getOffset() - readEnd));
         }
+    }
+
+    /** The copied state of a standby lags behind the deletions that it copies. */
+    private boolean isMirror(String topic) {
+        return cluster.image()
+                .topic(topic)
+                .filter(found -> found.mode().isMirror())
+                .isPresent();
+    }
+
+    /** Adds the deleted records that no core has counted yet (Q16). Of those that were read, the count is a lower bound. */
+    private static void addUncountedLoss(QueuePartitionDescription.Builder one, long waiting, long readEnd) {
+        boolean lostFirst = one.getRecords().getDead() == 0
+                && waiting > 0
+                && one.getFirstUnfinishedOffset() < one.getLogStartOffset();
+        long read = Math.max(lostFirst ? 1 : 0, waiting - (readEnd - one.getLogStartOffset()));
+        one.getTotalsBuilder().setExpired(one.getTotals().getExpired() + read + readEnd - one.getEndOffset());
     }
 
     private CompletableFuture<List<QueuePartitionDescription.Builder>> addAges(

@@ -14,6 +14,7 @@ import io.varve.replication.port.NodePush;
 import io.varve.replication.producer.ProducerMemory;
 import io.varve.simulation.check.ClusterView;
 import io.varve.simulation.check.MqttChecks;
+import io.varve.simulation.client.QueueScenario;
 import io.varve.simulation.engine.FaultPlan;
 import io.varve.storage.CompactionSettings;
 import io.varve.storage.Durability;
@@ -44,6 +45,10 @@ final class TightLimits {
     private static final Duration SEGMENT_AGE = Duration.ofSeconds(5);
 
     private static final long RETENTION_MILLIS = 9_000;
+
+    /** Shorter than a few retries or a failover, so that retention often waits for a queue. */
+    private static final long JOB_RETENTION_MILLIS = 2_000;
+
     private static final long RETENTION_BYTES = 12 << 10;
     private static final long SECOND_NANOS = 1_000_000_000L;
     /** Whoever left again and again must be back before the end of a run. */
@@ -79,6 +84,7 @@ final class TightLimits {
     static TopicSettings topic(TopicImage topic, int nodeId) {
         ReplicaSettings normal = TopicSettings.of(topic, nodeId).replica();
         Durability durability = normal.durability();
+        boolean hasJobs = topic.name().equals(QueueScenario.JOBS);
         boolean isKept = topic.internal()
                 || QueueTraffic.TOPICS.contains(topic.name())
                 || topic.name().startsWith(MqttChecks.TOPIC);
@@ -91,7 +97,7 @@ final class TightLimits {
                 0,
                 LogSettings.DEFAULT.maxBatchBytes(),
                 durability == Durability.FLUSHED && !isKept ? RETENTION_BYTES : LogSettings.UNLIMITED,
-                isKept ? LogSettings.UNLIMITED : RETENTION_MILLIS,
+                hasJobs ? JOB_RETENTION_MILLIS : isKept ? LogSettings.UNLIMITED : RETENTION_MILLIS,
                 CompactionSettings.OFF);
         return new TopicSettings(
                 topic.id(),
