@@ -7,9 +7,11 @@ import io.varve.client.Admin;
 import io.varve.client.AdminQueues;
 import io.varve.client.DeleteRecordsResult;
 import io.varve.client.GroupListing;
+import io.varve.client.GroupState;
 import io.varve.client.Listed;
 import io.varve.client.MirrorLink;
 import io.varve.client.QueueListing;
+import io.varve.client.Start;
 import io.varve.client.TopicListing;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
@@ -273,7 +275,8 @@ public final class VarveServer implements AutoCloseable {
 
     /**
      * Deletes the records of all topics except the schema registry's, and keeps everything else. Offsets continue where
-     * they were. A listener still processes the records that it has already fetched.
+     * they were, and groups without members move past the deleted records. A listener still processes the records that it has already
+     * fetched.
      *
      * @throws VarveException if a partition has no leader, or is a mirror
      */
@@ -292,6 +295,19 @@ public final class VarveServer implements AutoCloseable {
                 if (result.error().isPresent()) {
                     throw result.error().get();
                 }
+            }
+        }
+        // Otherwise the next consumer of such a group would fail behind the log start.
+        for (GroupListing group : admin.groups().list().join().found()) {
+            Map<TopicPartition, Start> starts = new HashMap<>();
+            admin.groups().listOffsets(group.group()).join().keySet().stream()
+                    .filter(ends::containsKey)
+                    .forEach(partition -> starts.put(partition, Start.EARLIEST));
+            if (group.state() == GroupState.EMPTY && !starts.isEmpty()) {
+                var unused = admin.groups()
+                        .resetOffsets(group.group(), starts)
+                        .exceptionally(joined -> List.of())
+                        .join();
             }
         }
     }

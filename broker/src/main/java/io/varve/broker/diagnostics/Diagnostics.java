@@ -99,7 +99,7 @@ public final class Diagnostics {
         this.context = context;
         this.groups = groups;
         this.queues = queues;
-        this.callerNotices = new CallerNotices(context.image(), internalTopics, groups::offsetsBeyondEnd);
+        this.callerNotices = new CallerNotices(context.image(), internalTopics, groups::offsetsAtRisk);
         this.fenced = new FencedNodeTracker(context.image(), System::nanoTime);
         fenced.imageChanged();
     }
@@ -324,7 +324,8 @@ public final class Diagnostics {
                                                     == ErrorReason.ERROR_REASON_COORDINATOR_NOT_AVAILABLE);
                             ExplainResponse own = unavailable
                                     ? GroupExplanations.withoutCoordinator(group)
-                                    : GroupExplanations.of(group);
+                                    : GroupExplanations.of(
+                                            group, context.image().get());
                             return withStaleMetadata(own, stale);
                         },
                         context.calls())

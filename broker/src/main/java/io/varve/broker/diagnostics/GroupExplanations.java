@@ -2,8 +2,10 @@
 package io.varve.broker.diagnostics;
 
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.group.OffsetRisk;
 import io.varve.group.EvictionText;
 import io.varve.group.StreamMembers;
+import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.EvictionCause;
@@ -27,7 +29,7 @@ final class GroupExplanations {
     private GroupExplanations() {}
 
     /** @param group must include the lag of its offsets */
-    static ExplainResponse of(GroupDescription group) {
+    static ExplainResponse of(GroupDescription group, MetadataImage image) {
         if (group.hasError()) {
             throw new BrokerException(group.getError());
         }
@@ -46,6 +48,7 @@ final class GroupExplanations {
                 .setSummary("%s is %s: %d members, %d partitions, a lag of %d records"
                         .formatted(name, state, group.getMembersCount(), group.getOffsetsCount(), lag))
                 .addAllProblems(problems(name, group, lag, oldestMs))
+                .addAllNotices(OffsetNotices.of(OffsetRisk.find(group, image), image))
                 .addAllNotices(notices(name, group))
                 .build();
     }

@@ -226,6 +226,7 @@ record MqttDiagnostics(
         return new Backlog(
                 backlog,
                 record.hasError() || record.getTimestampMs() < 0 ? -1 : nowMillis.getAsLong() - record.getTimestampMs(),
+                record.getBacklogBytes(),
                 record.getError().getReason() == ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE);
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.diagnostics;
 
+import io.varve.broker.group.OffsetRisk;
 import io.varve.broker.mqtt.MqttSetup;
 import io.varve.broker.security.ClientText;
 import io.varve.metadata.image.MetadataImage;
@@ -8,7 +9,6 @@ import io.varve.metadata.image.MqttRoute;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.machine.FeatureLevels;
-import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.mqttcoordinator.MqttNode;
 import io.varve.proto.MqttFilters;
 import io.varve.proto.ShellWord;
@@ -38,9 +38,10 @@ final class MqttFindings {
      * The oldest record that a session needs from one partition.
      *
      * @param ageMillis -1 if it is unknown
+     * @param bytes from that record to the end; 0 if it is unknown
      * @param isDeleted whether the log no longer has the record
      */
-    record Backlog(MqttBacklog start, long ageMillis, boolean isDeleted) {}
+    record Backlog(MqttBacklog start, long ageMillis, long bytes, boolean isDeleted) {}
 
     private MqttFindings() {}
 
@@ -221,19 +222,16 @@ final class MqttFindings {
                             .formatted(session(id), partition, start.getOldestOffset()),
                     end));
         }
-        long retentionMillis = image.topic(start.getTopic())
-                .filter(TopicConfigCatalog::hasDeletePolicy)
-                .map(topic -> TopicConfigCatalog.number(topic, TopicConfigCatalog.RETENTION_MS))
-                .orElse(-1L);
-        return retentionMillis <= 0 || backlog.ageMillis() < retentionMillis * QueueExplanations.RETENTION_SHARE
-                ? Optional.empty()
-                : Optional.of(finding(
+        return OffsetRisk.nearLimit(image, start.getTopic(), backlog.ageMillis(), backlog.bytes())
+                .map(limit -> finding(
                         "MQTT_RETENTION_NEAR",
                         "partition=" + partition,
-                        "the oldest undelivered message of %s in %s is %s old, and retention deletes records after %s"
-                                .formatted(session(id), partition, span(backlog.ageMillis()), span(retentionMillis)),
-                        "keep records longer with `varve topic alter " + start.getTopic()
-                                + " --set retention.ms=TIME`, " + end));
+                        "the oldest undelivered message of %s in %s %s"
+                                .formatted(
+                                        session(id),
+                                        partition,
+                                        OffsetNotices.near(limit, backlog.ageMillis(), backlog.bytes())),
+                        OffsetNotices.raise(limit, start.getTopic()) + ", " + end));
     }
 
     static ClusterProblem finding(String reason, String subject, String message, String nextStep) {

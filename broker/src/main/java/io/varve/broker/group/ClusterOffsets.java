@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.group;
 
-import io.varve.broker.data.PartitionQueries;
 import io.varve.broker.security.Caller;
 import io.varve.proto.v1.DescribeGroupsRequest;
 import io.varve.proto.v1.GroupDescription;
 import io.varve.proto.v1.GroupListing;
 import io.varve.proto.v1.ListGroupsRequest;
-import io.varve.proto.v1.OffsetQuery;
-import io.varve.proto.v1.OffsetResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -16,12 +13,11 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
- * Reads the committed offsets of all coordinators and the log ends of all leaders, as the node itself.
+ * Reads the committed offsets of all coordinators and their lag, as the node itself.
  *
  * @param calls takes the results off the coordinator's loop and the event loops
  */
-record ClusterOffsets(GroupCalls coordinators, PartitionQueries offsets, Executor calls)
-        implements OffsetsBeyondEnd.Source {
+record ClusterOffsets(GroupCalls coordinators, GroupLags lags, Executor calls) implements OffsetScan.Source {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     @Override
@@ -43,12 +39,8 @@ record ClusterOffsets(GroupCalls coordinators, PartitionQueries offsets, Executo
                 .describe(
                         node(),
                         DescribeGroupsRequest.newBuilder().addAllGroups(groups).build())
+                .thenComposeAsync(described -> lags.fill(described, TIMEOUT), calls)
                 .thenApplyAsync(Function.identity(), calls);
-    }
-
-    @Override
-    public CompletableFuture<List<OffsetResult>> ends(List<OffsetQuery> queries) {
-        return offsets.find(queries, TIMEOUT).thenApplyAsync(Function.identity(), calls);
     }
 
     private static Caller node() {

@@ -7,9 +7,12 @@ import io.varve.broker.security.Caller;
 import io.varve.proto.v1.GroupDescription;
 import io.varve.proto.v1.GroupListing;
 import io.varve.proto.v1.GroupOffset;
+import io.varve.proto.v1.GroupState;
 import io.varve.proto.v1.ListGroupsRequest;
+import io.varve.proto.v1.ListGroupsResponse;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -37,11 +40,7 @@ public final class GroupLagSampler extends Sampler<GroupDescription> {
     @Override
     protected CompletableFuture<List<GroupDescription>> take() {
         return local.list(ListGroupsRequest.getDefaultInstance())
-                .thenCompose(list -> local.describe(list.getGroupsList().stream()
-                        .map(GroupListing::getGroup)
-                        .sorted()
-                        .limit(OFFSETS_MAX)
-                        .toList()))
+                .thenCompose(list -> local.describe(first(list, OFFSETS_MAX)))
                 .thenCompose(described -> lags.fill(bounded(described), Caller.DEFAULT_TIMEOUT));
     }
 
@@ -49,11 +48,7 @@ public final class GroupLagSampler extends Sampler<GroupDescription> {
     public CompletableFuture<TopicLags> byTopic(Executor calls) {
         return local.list(ListGroupsRequest.getDefaultInstance())
                 .thenComposeAsync(
-                        list -> local.describe(list.getGroupsList().stream()
-                                        .map(GroupListing::getGroup)
-                                        .sorted()
-                                        .limit(HISTORY_GROUPS_MAX)
-                                        .toList())
+                        list -> local.describe(first(list, HISTORY_GROUPS_MAX))
                                 .thenComposeAsync(described -> byTopic(list.getGroupsCount(), described, calls), calls),
                         calls)
                 .orTimeout(2 * HISTORY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
@@ -79,6 +74,16 @@ public final class GroupLagSampler extends Sampler<GroupDescription> {
                                     byGroup, listed + offsets, listed > HISTORY_GROUPS_MAX || offsets > OFFSETS_MAX);
                         },
                         calls);
+    }
+
+    /** Groups with members come first, because unused ones accumulate. */
+    private static List<String> first(ListGroupsResponse list, int max) {
+        return list.getGroupsList().stream()
+                .sorted(Comparator.comparing((GroupListing group) -> group.getState() == GroupState.GROUP_STATE_EMPTY)
+                        .thenComparing(GroupListing::getGroup))
+                .map(GroupListing::getGroup)
+                .limit(max)
+                .toList();
     }
 
     private static List<GroupDescription> bounded(List<GroupDescription> all) {

@@ -73,6 +73,7 @@ record GroupLags(PartitionQueries offsets, LongSupplier clockMillis) {
         long next = Math.max(at.getCommitted(), beginning.getOffset());
         long lag = Math.max(0, end.getOffset() - next);
         return at.toBuilder()
+                .setStartOffset(beginning.getOffset())
                 .setEndOffset(end.getOffset())
                 .setLag(lag)
                 .setLagMs(lag == 0 ? 0 : -1)
@@ -111,6 +112,10 @@ record GroupLags(PartitionQueries offsets, LongSupplier clockMillis) {
     private GroupOffset from(OffsetResult next, GroupOffset at) {
         long lag = Math.max(0, at.getEndOffset() - next.getOffset());
         long waited = next.getTimestampMs() < 0 ? -1 : Math.max(0, clockMillis.getAsLong() - next.getTimestampMs());
-        return at.toBuilder().setLag(lag).setLagMs(lag == 0 ? 0 : waited).build();
+        return at.toBuilder()
+                .setLag(lag)
+                .setLagMs(lag == 0 ? 0 : waited)
+                .setLagBytes(next.getBacklogBytes())
+                .build();
     }
 }

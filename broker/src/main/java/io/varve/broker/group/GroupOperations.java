@@ -60,7 +60,7 @@ public final class GroupOperations {
     private final GroupCalls coordinators;
     private final GroupLags lags;
     private final OffsetResets resets;
-    private final OffsetsBeyondEnd beyondEnd;
+    private final OffsetScan scan;
     private final QueueNames queueNames;
     private final CheckpointCalls checkpoints;
 
@@ -76,7 +76,7 @@ public final class GroupOperations {
         this.coordinators = new GroupCalls(local, creator, router);
         this.lags = new GroupLags(offsets, offsets::nowMillis);
         this.resets = new OffsetResets(coordinators, lookup, offsets);
-        this.beyondEnd = new OffsetsBeyondEnd(new ClusterOffsets(coordinators, offsets, calls), System::nanoTime);
+        this.scan = new OffsetScan(new ClusterOffsets(coordinators, lags, calls), local.topic::image, System::nanoTime);
         this.queueNames = new QueueNames(coordinators, creator, calls);
         this.checkpoints = new CheckpointCalls(local.coordinator, router);
     }
@@ -86,10 +86,9 @@ public final class GroupOperations {
         return checkpoints;
     }
 
-    /** For the health check: the offsets beyond the log end, in the groups and topics that the caller may describe. Never fails. */
-    public CompletableFuture<List<OffsetsBeyondEnd.Finding>> offsetsBeyondEnd(Caller caller) {
-        return beyondEnd
-                .find()
+    /** For the health check: the offsets that have a risk, in the groups and topics that the caller may describe. Never fails. */
+    public CompletableFuture<List<OffsetRisk.Finding>> offsetsAtRisk(Caller caller) {
+        return scan.find()
                 .thenApply(all -> all.stream()
                         .filter(found -> caller.seesGroup(found.group())
                                 && caller.seesTopic(found.first().getTopic()))

@@ -10,7 +10,8 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.varve.broker.fixture.TestImage;
 import io.varve.broker.fixture.TestSecurity;
-import io.varve.broker.group.OffsetsBeyondEnd.Finding;
+import io.varve.broker.group.OffsetRisk;
+import io.varve.broker.group.OffsetRisk.Finding;
 import io.varve.broker.security.AccessControl;
 import io.varve.broker.security.Caller;
 import io.varve.group.GroupCoordinator;
@@ -118,7 +119,7 @@ class CallerNoticesTest {
                 .setPartition(2)
                 .setCommitted(1710)
                 .setEndOffset(40);
-        beyondEnd.add(new Finding("my group", offset.build(), 1));
+        beyondEnd.add(new Finding(OffsetRisk.OFFSET_BEYOND_END, "my group", offset.build(), 1));
 
         assertThat(all()).singleElement().satisfies(notice -> {
             assertThat(notice.getMessage()).contains("1710", "orders:2", "ends at 40");

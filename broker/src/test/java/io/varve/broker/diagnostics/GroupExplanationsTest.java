@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.group.StreamMembers;
+import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.EvictionCause;
@@ -37,8 +38,7 @@ class GroupExplanationsTest {
 
     @Test
     void shouldSayThatRecordsWaitForAGroupWithoutMembers() {
-        ExplainResponse answer =
-                GroupExplanations.of(group(GroupState.GROUP_STATE_EMPTY).build());
+        ExplainResponse answer = explain(group(GroupState.GROUP_STATE_EMPTY).build());
 
         assertThat(answer.getSummary()).contains("billing is empty", "120 records");
         assertThat(answer.getProblemsList()).singleElement().satisfies(problem -> {
@@ -49,7 +49,7 @@ class GroupExplanationsTest {
 
     @Test
     void shouldNameTheMemberThatAllWaitForAndThoseWithNothingToRead() {
-        ExplainResponse answer = GroupExplanations.of(group(GroupState.GROUP_STATE_RECONCILING)
+        ExplainResponse answer = explain(group(GroupState.GROUP_STATE_RECONCILING)
                 .addMembers(member().addAssigned(FIRST))
                 .addMembers(member())
                 .build());
@@ -63,7 +63,7 @@ class GroupExplanationsTest {
 
     @Test
     void shouldNameTheWindowOfAStreamThatHoldsARevokedPartition() {
-        ExplainResponse answer = GroupExplanations.of(group(GroupState.GROUP_STATE_RECONCILING)
+        ExplainResponse answer = explain(group(GroupState.GROUP_STATE_RECONCILING)
                 .addMembers(member().setMemberId(StreamMembers.memberId(new UUID(1, 2)))
                         .addAssigned(FIRST))
                 .build());
@@ -73,7 +73,7 @@ class GroupExplanationsTest {
 
     @Test
     void shouldNameAnEvictedMemberAndItsRemedyInsteadOfAdvisingAStart() {
-        ExplainResponse answer = GroupExplanations.of(group(GroupState.GROUP_STATE_EMPTY)
+        ExplainResponse answer = explain(group(GroupState.GROUP_STATE_EMPTY)
                 .setLastEviction(MemberEviction.newBuilder()
                         .setMemberId("m1")
                         .setHost("10.0.0.7")
@@ -97,6 +97,10 @@ class GroupExplanationsTest {
                 .setError(ErrorReasons.error(ErrorReason.ERROR_REASON_GROUP_ID_NOT_FOUND, "there is no group nobody"))
                 .build();
 
-        assertThatThrownBy(() -> GroupExplanations.of(missing)).hasMessageContaining("no group nobody");
+        assertThatThrownBy(() -> explain(missing)).hasMessageContaining("no group nobody");
+    }
+
+    private static ExplainResponse explain(GroupDescription group) {
+        return GroupExplanations.of(group, MetadataImage.EMPTY);
     }
 }

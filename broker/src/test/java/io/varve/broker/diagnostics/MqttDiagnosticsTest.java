@@ -179,8 +179,22 @@ class MqttDiagnosticsTest {
     }
 
     @Test
+    void shouldWarnOfABacklogThatNearsTheRetainedBytes() {
+        useMqtt();
+        shards.addShardsBuilder().addOldestBacklogs(backlog("lamp", 0));
+        nowMillis = fill();
+        long bytes = data.partition(0).status().positions().sizeBytes();
+        data.configure("retention.bytes", Long.toString(2 * bytes));
+        assertThat(notices()).isEmpty();
+
+        data.configure("retention.bytes", Long.toString(bytes + 1));
+
+        assertThat(only("MQTT_RETENTION_NEAR", notices()).getNextStep()).contains("retention.bytes=SIZE");
+    }
+
+    @Test
     void shouldKeepControlCharactersOfAClientIdOutOfFindings() {
-        var deleted = new MqttFindings.Backlog(backlog("a\n\u001b[2J", 0), -1, true);
+        var deleted = new MqttFindings.Backlog(backlog("a\n\u001b[2J", 0), -1, 0, true);
 
         ClusterProblem found =
                 only("MQTT_BACKLOG_DELETED", MqttFindings.endangered(data.image.get(), List.of(deleted, deleted)));

@@ -145,7 +145,7 @@ final class GroupReading {
             throw Failures.of(e).withHint(resume.inGroup(request.group(), batch, printed));
         } catch (OffsetOutOfRangeException e) {
             Reading.end(printer, console);
-            throw Failures.of(e).withHint(e.details().hint() + ", or add --skip-deleted");
+            throw Failures.of(e).withHint("to skip deleted records without a reset, add --skip-deleted");
         } catch (WakeupException e) {
             // Ctrl-C.
         }

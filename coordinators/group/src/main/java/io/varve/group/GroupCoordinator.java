@@ -110,6 +110,11 @@ public final class GroupCoordinator implements AutoCloseable {
         return runtime;
     }
 
+    /** Returns how many idle groups this coordinator has deleted for lack of memory. */
+    public long evictedGroups() {
+        return machines.evictedGroups();
+    }
+
     /** Tells the coordinator where the configs of queues are. Until then, no group has any. */
     public void readQueueConfigsFrom(QueueConfigs source) {
         machines.readQueueConfigsFrom(source);

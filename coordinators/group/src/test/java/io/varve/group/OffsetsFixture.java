@@ -34,12 +34,16 @@ abstract class OffsetsFixture {
 
     final ManualLoop loop = new ManualLoop();
     final MemoryCoordinatorLog log = new MemoryCoordinatorLog(4096);
-    final GroupCoordinator groups = new GroupCoordinator(GroupSettings.DEFAULT, loop, (doing, cause) -> {
+    final GroupCoordinator groups = new GroupCoordinator(settings(), loop, (doing, cause) -> {
         throw new AssertionError(doing, cause);
     });
     final Deque<CompletableFuture<CoordinatorPosition>> questions = new ArrayDeque<>();
     int leaderEpoch;
     int topicsVersion;
+
+    GroupSettings settings() {
+        return GroupSettings.DEFAULT;
+    }
 
     @BeforeEach
     void start() {

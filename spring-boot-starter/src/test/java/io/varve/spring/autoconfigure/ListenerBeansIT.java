@@ -8,12 +8,15 @@ import io.varve.client.ConsumerRecord;
 import io.varve.client.NewTopic;
 import io.varve.client.Producer;
 import io.varve.client.ProducerRecord;
+import io.varve.client.Serde;
+import io.varve.client.TopicPartition;
 import io.varve.spring.VarveConnectionDetails;
 import io.varve.spring.VarveListener;
 import io.varve.testkit.VarveCluster;
 import io.varve.testkit.VarveServer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -77,11 +80,51 @@ class ListenerBeansIT {
             await().atMost(DEADLINE).until(() -> shop.seen.contains("ann: tea"));
 
             context.stop();
+            shop.order("deleted");
+            server.deleteRecords();
             shop.order("jam");
             context.start();
             await().atMost(DEADLINE).until(() -> shop.seen.contains("ann: jam"));
             assertThat(shop.seen).doesNotHaveDuplicates();
         });
+    }
+
+    @Test
+    void shouldLeaveOutAbortedRecordsAndStopAtDeletedOnesUnlessItMaySkipThem(VarveServer server) {
+        application(server).run(context -> {
+            try (var aborting = server.client()
+                            .producer(Serde.string(), Serde.string())
+                            .transactionalId("shop")
+                            .build();
+                    var transaction = aborting.begin()) {
+                transaction
+                        .send(ProducerRecord.of("orders", "ann", "{\"item\":\"aborted\"}"))
+                        .join();
+            }
+            Shop shop = context.getBean(Shop.class);
+            shop.order("honey");
+            await().atMost(DEADLINE).until(() -> shop.seen.contains("ann: honey"));
+            assertThat(shop.seen).hasSize(1);
+
+            context.stop();
+            shop.order("tea");
+            shop.order("jam");
+            server.client()
+                    .admin()
+                    .deleteRecords(Map.of(TopicPartition.of("orders", 0), 4L))
+                    .join();
+            context.start();
+
+            HealthIndicator listeners = context.getBean("varveListenersHealthIndicator", HealthIndicator.class);
+            await().atMost(DEADLINE).until(() -> listeners.health().getStatus().equals(Status.DOWN));
+            assertThat(listeners.health().getDetails().get("shop.bill"))
+                    .asString()
+                    .contains("1 record of orders:0 was deleted", "reset-offsets billing");
+        });
+        application(server)
+                .withPropertyValues("varve.listener.skip-deleted=true")
+                .run(context -> await().atMost(DEADLINE)
+                        .until(() -> context.getBean(Shop.class).seen.contains("ann: jam")));
     }
 
     @Test

@@ -156,21 +156,19 @@ final class PositionFinder {
         });
     }
 
+    /** The command is part of the message, because a stack trace has no hint. */
     private ErrorDetails deleted(PartitionCursor cursor, long logStartOffset) {
         MembershipSettings group = settings.group();
         TopicPartition p = cursor.partition;
+        String reader = group == null ? "the consumer" : "group " + group.id();
         return Errors.local(
                 ErrorCode.OUT_OF_RANGE,
                 "OFFSET_OUT_OF_RANGE",
-                DeletedRecords.message(
-                        group == null ? "the consumer" : "group " + group.id(),
-                        p.topic(),
-                        p.partition(),
-                        cursor.position,
-                        logStartOffset),
+                DeletedRecords.message(reader, p.topic(), p.partition(), cursor.position, logStartOffset)
+                        + (group == null ? "" : "; " + DeletedRecords.remedy(group.id(), p.topic())),
                 group == null
-                        ? "seek to the beginning, or skip deleted records with onOutOfRange(NEAREST_AND_REPORT)"
-                        : DeletedRecords.remedy(group.id(), p.topic()));
+                        ? "read from the beginning of the partition"
+                        : "to always skip deleted records, set onOutOfRange(NEAREST_AND_REPORT)");
     }
 
     /** Passes a lookup's result to each cursor, unless a seek has made it obsolete. */

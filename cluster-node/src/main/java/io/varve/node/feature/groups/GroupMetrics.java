@@ -8,6 +8,7 @@ import io.varve.node.metrics.Series;
 import io.varve.proto.v1.GroupDescription;
 import io.varve.proto.v1.GroupOffset;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -15,7 +16,7 @@ import java.util.function.Supplier;
  *
  * @param groups supplies the latest sample
  */
-public record GroupMetrics(Supplier<List<GroupDescription>> groups) implements MultiCollector {
+public record GroupMetrics(Supplier<List<GroupDescription>> groups, LongSupplier evicted) implements MultiCollector {
 
     private static final double MILLIS = 1000;
 
@@ -51,6 +52,11 @@ public record GroupMetrics(Supplier<List<GroupDescription>> groups) implements M
                 }
             }
         }
-        return new MetricSnapshots(members.gauge(), committed.gauge(), lag.gauge(), seconds.gauge());
+        Series evictions = new Series(
+                "varve_groups_evicted",
+                "Idle consumer groups that were deleted with their offsets because memory was short.");
+        evictions.add(Labels.EMPTY, evicted.getAsLong());
+        return new MetricSnapshots(
+                evictions.counter(), members.gauge(), committed.gauge(), lag.gauge(), seconds.gauge());
     }
 }

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 /** The coordinator of consumer groups and share groups. */
 public final class GroupsFeature implements Feature.WithTopic {
     private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration EVICTION_REPORTED = Duration.ofDays(7);
 
     private static final SettingKey<Integer> GROUP_SESSION = SettingKey.millis(
             "group.consumer.session.timeout.ms",
@@ -75,13 +76,13 @@ public final class GroupsFeature implements Feature.WithTopic {
                     + " assignment. Set it to 0 in tests, so that a single consumer starts at once.");
     private static final SettingKey<Integer> OFFSETS_RETENTION = SettingKey.whole(
             "offsets.retention.minutes",
-            7 * 24 * 60,
-            1,
+            0,
+            0,
             10 * 366 * 24 * 60,
             "minutes",
             "How long committed offsets are kept after a group has lost its last member, or for a topic"
-                    + " that no member subscribes to. Raise it if a group can be stopped for longer and must resume"
-                    + " from its committed offsets.");
+                    + " that no member subscribes to. With 0, an offset stays while its topic exists. Set it if"
+                    + " applications leave many groups behind, and use the same value on every node.");
     private static final SettingKey<Integer> OFFSETS_CHECK = SettingKey.millis(
             "offsets.retention.check.interval.ms",
             600_000,
@@ -89,6 +90,13 @@ public final class GroupsFeature implements Feature.WithTopic {
             SettingKey.MAX_MS,
             "How often the coordinator deletes expired committed offsets and the empty groups that they"
                     + " leave. Lower it to remove them sooner.");
+    private static final SettingKey<Integer> MIN_IDLE = SettingKey.millis(
+            "group.min.idle.ms",
+            604_800_000,
+            1000,
+            SettingKey.MAX_MS,
+            "How long a group must have had no members and no commits before a node that is short of memory evicts"
+                    + " it with its offsets. Lower it if new groups matter more than stopped ones.");
 
     public static final FeatureSettings SETTINGS = new FeatureSettings(
             "Consumer groups",
@@ -101,7 +109,8 @@ public final class GroupsFeature implements Feature.WithTopic {
                     CLASSIC_MAX_SESSION,
                     CLASSIC_INITIAL_DELAY,
                     OFFSETS_RETENTION,
-                    OFFSETS_CHECK),
+                    OFFSETS_CHECK,
+                    MIN_IDLE),
             (values, storage, memory) -> read(values));
 
     private final FeatureContext node;
@@ -111,16 +120,22 @@ public final class GroupsFeature implements Feature.WithTopic {
     private @Nullable LocalGroups local;
     private @Nullable GroupLagSampler sampler;
 
+    // Confined to the periodic task.
+    private long evicted;
+    private long evictedNanos;
+
     public GroupsFeature(FeatureContext node) {
         this.node = node;
     }
 
     private static GroupSettings read(SettingValues values) {
+        int retentionMinutes = values.take(OFFSETS_RETENTION);
         var groups = new GroupSettings(
                 values.millis(GROUP_SESSION),
                 values.millis(GROUP_HEARTBEAT),
-                Duration.ofMinutes(values.take(OFFSETS_RETENTION)),
+                retentionMinutes == 0 ? GroupSettings.FOREVER : Duration.ofMinutes(retentionMinutes),
                 values.millis(OFFSETS_CHECK),
+                values.millis(MIN_IDLE),
                 values.take(GROUP_MEMBERS),
                 readClassic(values));
         if (groups.heartbeatInterval().multipliedBy(2).compareTo(groups.sessionTimeout()) > 0) {
@@ -191,10 +206,27 @@ public final class GroupsFeature implements Feature.WithTopic {
         GroupLagSampler started = new GroupLagSampler(groups, broker.data().queries());
         sampler = started;
         node.every("sampling consumer group lag", SAMPLE_INTERVAL, () -> {
+            reportEvictions();
             var sampling = started.sample();
         });
-        node.metrics().collect(new GroupMetrics(started::latest));
+        node.metrics().collect(new GroupMetrics(started::latest, coordinator()::evictedGroups));
         node.serve(InspectionServices.ofGroups(groups, broker.authentication(), node.calls()));
+    }
+
+    private void reportEvictions() {
+        long count = coordinator().evictedGroups();
+        if (count > evicted) {
+            evicted = count;
+            evictedNanos = System.nanoTime();
+            node.health()
+                    .warn(
+                            "groups",
+                            "GROUPS_EVICTED",
+                            "memory for groups was short, so the longest-idle groups were evicted with their offsets: "
+                                    + count + " since the node started");
+        } else if (count > 0 && System.nanoTime() - evictedNanos > EVICTION_REPORTED.toNanos()) {
+            node.health().clear("groups");
+        }
     }
 
     public GroupLagSampler sampler() {

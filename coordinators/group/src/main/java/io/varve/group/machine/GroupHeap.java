@@ -12,6 +12,7 @@ import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProt
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
+import org.apache.kafka.coordinator.group.Group;
 import org.apache.kafka.coordinator.group.OffsetAndMetadata;
 import org.apache.kafka.coordinator.group.classic.ClassicGroup;
 import org.apache.kafka.coordinator.group.classic.ClassicGroupMember;
@@ -151,6 +152,15 @@ final class GroupHeap {
             }
         }
         return bytes;
+    }
+
+    /** Returns about what the deletion of a group without members frees. */
+    long emptyGroupBytes(Group group) {
+        var offsets = Map.of(group.groupId(), state.offsets().getOrDefault(group.groupId(), Map.of()));
+        return GROUP_BYTES
+                + RECORD_BYTES
+                + (group instanceof ClassicGroup ? 0 : MODERN_GROUP_BYTES)
+                + weighCommitted(offsets);
     }
 
     private static long weigh(@Nullable OffsetAndMetadata offset) {

@@ -79,6 +79,7 @@ public final class KafkaGroups implements StateMachine {
     private final GroupAdmission admission;
     private final PartialReleases releases;
     private final Evictions evictions;
+    private final IdleGroups.Shard idle;
     private final ReadablePatterns patterns = new ReadablePatterns(snapshots);
     /** Topics in which some group may have a position, by what they were called. */
     private final Map<Uuid, String> read = new HashMap<>();
@@ -92,7 +93,8 @@ public final class KafkaGroups implements StateMachine {
             Consumer<String> onGroupChanged,
             Map<Long, CoordinatorPosition> admitted,
             Supplier<QueueConfigs> queues,
-            CoordinatorMemory memory) {
+            CoordinatorMemory memory,
+            IdleGroups idleGroups) {
         this.shares = new ShareGroups(this, snapshots, timers, queues);
         this.producers = new OffsetProducers(name, admitted);
         this.timers = timers;
@@ -104,6 +106,7 @@ public final class KafkaGroups implements StateMachine {
         this.admission = new GroupAdmission(state, heap, memory);
         this.releases = new PartialReleases(state);
         this.evictions = new Evictions(state, timers);
+        this.idle = idleGroups.new Shard(this, state, heap, timers);
     }
 
     GroupAdmission admission() {
@@ -176,6 +179,7 @@ public final class KafkaGroups implements StateMachine {
             replay(offset, end.marker(), end.position());
         } else {
             replay(offset, entry.producerId(), entry.producerEpoch(), ((KafkaEntry) entry).record);
+            idle.written(((KafkaEntry) entry).record);
         }
     }
 
@@ -206,6 +210,7 @@ public final class KafkaGroups implements StateMachine {
         topics = new KafkaTopics(view);
         groups.onLoaded(topics);
         producers.begin();
+        idle.begin();
         scheduleOffsetCleanup();
     }
 
@@ -260,6 +265,7 @@ public final class KafkaGroups implements StateMachine {
 
     @Override
     public void end() {
+        idle.end();
         groups.onUnloaded();
     }
 

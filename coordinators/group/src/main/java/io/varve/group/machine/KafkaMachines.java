@@ -33,6 +33,7 @@ public final class KafkaMachines {
     private static final int INITIALIZE_RETRY_MILLIS = 1000;
 
     private final CoordinatorMemory memory;
+    private final IdleGroups idle;
     private final Consumer<String> onGroupChanged;
     private volatile QueueConfigs queues = QueueConfigs.NONE; // volatile: set by the thread that starts the node
     private final GroupCoordinatorConfig config;
@@ -45,6 +46,7 @@ public final class KafkaMachines {
     /** @param onGroupChanged receives, on the coordinator's loop, each group whose assignments a committed record may have changed */
     public KafkaMachines(GroupSettings settings, CoordinatorMemory memory, Consumer<String> onGroupChanged) {
         this.memory = memory;
+        this.idle = new IdleGroups(settings, memory);
         this.onGroupChanged = onGroupChanged;
         Map<String, Object> properties = properties(settings);
         AbstractConfig all = new AbstractConfig(
@@ -53,6 +55,11 @@ public final class KafkaMachines {
                 false);
         this.config = new GroupCoordinatorConfig(all);
         this.groupConfigs = new KafkaGroupConfigs(config, new ShareGroupConfig(all), () -> queues);
+    }
+
+    /** Any thread may call this. */
+    public long evictedGroups() {
+        return idle.evicted.get();
     }
 
     public void readQueueConfigsFrom(QueueConfigs source) {
@@ -126,6 +133,7 @@ public final class KafkaMachines {
                 onGroupChanged,
                 admitted.computeIfAbsent(partition, absent -> new HashMap<>()),
                 () -> queues,
-                memory);
+                memory,
+                idle);
     }
 }

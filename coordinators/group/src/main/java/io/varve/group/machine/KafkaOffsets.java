@@ -52,8 +52,8 @@ public final class KafkaOffsets {
                     .setGroupId(request.groupId())
                     .setMemberId(request.memberId())
                     .setGroupInstanceId(request.groupInstanceId())
-                    .setGenerationIdOrMemberEpoch(request.generationIdOrMemberEpoch())
-                    .setRetentionTimeMs(request.retentionTimeMs());
+                    .setGenerationIdOrMemberEpoch(
+                            request.generationIdOrMemberEpoch()); // A retention time in the request is ignored.
             List<OffsetCommitResponseTopic> refused = new ArrayList<>();
             for (OffsetCommitRequestTopic topic : request.topics()) {
                 TopicsView.Topic known = find(groups.topics(), topic.name(), topic.topicId(), withIds);

@@ -3,6 +3,8 @@ package io.varve.group.machine;
 
 import java.lang.reflect.Field;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.coordinator.group.Group;
 import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
 import org.apache.kafka.coordinator.group.OffsetAndMetadata;
@@ -48,6 +50,12 @@ final class KafkaState {
     Map<String, Map<String, Map<Integer, OffsetAndMetadata>>> pendingOffsets(long producerId) {
         Object ofProducer = pending.get(producerId);
         return ofProducer == null ? Map.of() : map(ofProducer, "offsetsByGroup");
+    }
+
+    Set<String> groupsWithPendingOffsets() {
+        return pending.keySet().stream()
+                .flatMap(producer -> pendingOffsets(producer).keySet().stream())
+                .collect(Collectors.toSet());
     }
 
     @SuppressWarnings("unchecked")

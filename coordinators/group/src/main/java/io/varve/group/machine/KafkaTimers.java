@@ -4,6 +4,7 @@ package io.varve.group.machine;
 import io.varve.coordinator.core.Done;
 import io.varve.coordinator.core.Step;
 import io.varve.coordinator.core.Timers;
+import io.varve.group.GroupSettings;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.kafka.common.utils.Time;
@@ -11,6 +12,8 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorExecutor;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorTimer;
+import org.apache.kafka.coordinator.group.generated.GroupMetadataKey;
+import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
 
 /**
  * The clock, the timer and the executor of Kafka's state machine, all on the timers of its core. What it would like to have done by another thread is done
@@ -93,10 +96,19 @@ final class KafkaTimers implements Time, CoordinatorTimer<CoordinatorRecord>, Co
     private CoordinatorResult<Void, CoordinatorRecord> run(String key, TimeoutOperation<CoordinatorRecord> operation) {
         isExpiringOffsets = key.equals(OFFSET_EXPIRY);
         try {
-            return operation.generateRecords();
+            var result = operation.generateRecords();
+            if (isExpiringOffsets) {
+                result.records().removeIf(KafkaTimers::isOfRedrive);
+            }
+            return result;
         } finally {
             isExpiringOffsets = false;
         }
+    }
+
+    private static boolean isOfRedrive(CoordinatorRecord record) {
+        return (record.key() instanceof OffsetCommitKey offset && GroupSettings.isRedriveProgress(offset.group()))
+                || (record.key() instanceof GroupMetadataKey group && GroupSettings.isRedriveProgress(group.group()));
     }
 
     @Override

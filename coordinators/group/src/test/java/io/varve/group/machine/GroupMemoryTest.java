@@ -13,12 +13,15 @@ import io.varve.proto.v1.CommitOffsetsResponse;
 import io.varve.proto.v1.CommittedOffset;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.GroupListing;
 import io.varve.proto.v1.HeartbeatRequest;
 import io.varve.proto.v1.OffsetToCommit;
 import io.varve.record.CoordinatorPosition;
 import io.varve.record.TransactionMarker;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocol;
 import org.apache.kafka.common.message.JoinGroupResponseData;
@@ -164,6 +167,65 @@ class GroupMemoryTest {
         log.lead();
 
         assertThat(log.positions("job")).hasSize(2);
+    }
+
+    @Test
+    void shouldEvictOnlyTheLongestIdleGroupsThatTheShortageNeeds() {
+        for (int i = 0; i < 300; i++) {
+            commit("job-" + i, 0, 1);
+            log.time(1000);
+        }
+        log.time(Duration.ofDays(30).toMillis());
+        log.pass(120_000);
+        assertThat(groups()).as("without a shortage").hasSize(300);
+
+        pool.open(StateShare.MQTT, "sessions").set(POOL_BYTES * 6 / 10);
+        log.pass(120_000);
+
+        int evicted = (int) log.machines.evictedGroups();
+        assertThat(evicted).isBetween(1, 200);
+        assertThat(groups())
+                .containsExactlyInAnyOrderElementsOf(
+                        IntStream.range(evicted, 300).mapToObj(i -> "job-" + i).toList());
+        assertThat(commit("another", 0).get(0).hasError()).isFalse();
+        log.lead();
+        assertThat(log.positions("job-0")).isEmpty();
+    }
+
+    @Test
+    void shouldEvictNoGroupThatIsRecentOrInUse() {
+        List.of("old", "mails.redrive", "quiet", "pending", "joined").forEach(group -> commit(group, 0));
+        log.time(Duration.ofDays(30).toMillis());
+        commit("recent", 0);
+        log.join("quiet", "a", "orders").get();
+        log.pass(60_000); // The member's session expires.
+        commitInTransaction("pending", 1);
+        log.time(Duration.ofDays(6).toMillis());
+        log.pass(55_000);
+        log.join("joined", "a", "orders").get();
+
+        fillPool();
+        log.pass(10_000);
+
+        assertThat(groups()).containsExactlyInAnyOrder("mails.redrive", "quiet", "pending", "joined", "recent");
+    }
+
+    @Test
+    void shouldEvictNothingWhileIdleProducersFillThePool() {
+        commit("old", 0, 1, 2);
+        IntStream.range(0, 100).forEach(i -> commit("job-" + i, 0));
+        pool.open(StateShare.PRODUCERS, "producers").set(POOL_BYTES * 8 / 10);
+
+        log.time(Duration.ofDays(30).toMillis());
+        log.pass(120_000);
+
+        assertThat(log.machines.evictedGroups()).isZero();
+    }
+
+    private List<String> groups() {
+        return log.read(KafkaGroups::list).get().stream()
+                .map(GroupListing::getGroup)
+                .toList();
     }
 
     private void fillPool() {

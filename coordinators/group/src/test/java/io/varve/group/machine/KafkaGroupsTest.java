@@ -197,13 +197,11 @@ class KafkaGroupsTest {
     }
 
     @Test
-    void shouldForgetAGroupThatNobodyUsesAfterItsTimeAndNotBefore() {
+    void shouldKeepTheOffsetsOfAnIdleGroupForYears() {
         log.commit("idle", "", 0, "orders", 1).get();
-        log.pass(Duration.ofDays(7).minusMinutes(1).toMillis() / 1000 * 1000);
-        assertThat(offsets("idle")).containsExactly(1L);
+        log.time(Duration.ofDays(3650).toMillis());
         log.pass(Duration.ofMinutes(12).toMillis());
-        assertThat(log.positions("idle")).isEmpty();
-        assertThat(log.read((groups, offset) -> groups.list(offset)).get()).isEmpty();
+        assertThat(offsets("idle")).containsExactly(1L);
     }
 
     @Test

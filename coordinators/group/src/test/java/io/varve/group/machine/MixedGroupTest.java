@@ -66,6 +66,7 @@ class MixedGroupTest {
                 usual.heartbeatInterval(),
                 usual.offsetsRetention(),
                 usual.expiryCheck(),
+                usual.minIdle(),
                 10,
                 delayed));
         own.lead();

@@ -178,6 +178,7 @@ class ShareGroupsTest {
                 usual.heartbeatInterval(),
                 usual.offsetsRetention(),
                 usual.expiryCheck(),
+                usual.minIdle(),
                 1,
                 usual.classic()));
         lead();

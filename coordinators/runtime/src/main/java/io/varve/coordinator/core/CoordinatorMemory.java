@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CoordinatorMemory {
     private static final int OVERDRAFT_DIVISOR = 64;
+    private static final int HEADROOM_DIVISOR = 8;
 
     private record Led(StateMemory.Account account, LongSupplier heapBytes) {}
 
@@ -68,6 +69,15 @@ public final class CoordinatorMemory {
         if (!admit(bytes)) {
             throw new CoordinatorException(refusal(subject, remedy));
         }
+    }
+
+    /** Returns how much the led shards must shrink to leave some headroom, which is 0 without a shortage. Idle producers yield their memory first. */
+    public long shortageBytes() {
+        update();
+        long limit =
+                pool.limitBytes(share) + Math.max(0, pool.usedBytes(StateShare.PRODUCERS) - pool.guaranteedBytes());
+        long excess = pool.usedBytes(share) - (limit - limit / HEADROOM_DIVISOR);
+        return excess <= 0 ? 0 : (long) ((double) excess * excess / withReserve(excess));
     }
 
     /** Returns the error for growth that was not admitted. */

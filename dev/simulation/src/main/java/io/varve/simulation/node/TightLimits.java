@@ -32,6 +32,7 @@ final class TightLimits {
             Duration.ofMillis(500),
             Duration.ofDays(7),
             Duration.ofSeconds(7),
+            Duration.ofDays(7),
             100,
             GroupSettings.Classic.DEFAULT);
 

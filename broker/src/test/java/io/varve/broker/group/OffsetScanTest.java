@@ -3,11 +3,9 @@ package io.varve.broker.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.broker.group.OffsetsBeyondEnd.Finding;
-import io.varve.proto.v1.Error;
+import io.varve.broker.group.OffsetRisk.Finding;
+import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.v1.GroupDescription;
-import io.varve.proto.v1.OffsetQuery;
-import io.varve.proto.v1.OffsetResult;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -16,15 +14,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-class OffsetsBeyondEndTest implements OffsetsBeyondEnd.Source {
+class OffsetScanTest implements OffsetScan.Source {
     private static final long END = 100;
     private static final int OFFLINE_PARTITION = 3;
 
     private final Map<String, List<Long>> committed = new TreeMap<>();
     private long nowNanos;
     private int scans;
-    private int queries;
-    private final OffsetsBeyondEnd finder = new OffsetsBeyondEnd(this, () -> nowNanos);
+    private final OffsetScan finder = new OffsetScan(this, () -> MetadataImage.EMPTY, () -> nowNanos);
 
     @Test
     void shouldFindOnlyOffsetsThatAreKnownToBeBeyondTheEnd() {
@@ -43,8 +40,7 @@ class OffsetsBeyondEndTest implements OffsetsBeyondEnd.Source {
     void shouldBoundTheWorkAndTheResultWithManyGroups() {
         IntStream.range(0, 10_000).forEach(i -> committed.put("group-" + i, List.of(END + 1)));
         List<Finding> first = finder.find().join();
-        assertThat(first).hasSize(OffsetsBeyondEnd.FINDINGS_MAX);
-        assertThat(queries).isEqualTo(200);
+        assertThat(first).hasSize(OffsetScan.FINDINGS_MAX);
 
         committed.clear();
         nowNanos += TimeUnit.SECONDS.toNanos(3);
@@ -75,20 +71,9 @@ class OffsetsBeyondEndTest implements OffsetsBeyondEnd.Source {
                     .addOffsetsBuilder()
                     .setTopic("orders")
                     .setPartition(partition)
-                    .setCommitted(offset);
+                    .setCommitted(offset)
+                    .setEndOffset(partition == OFFLINE_PARTITION ? -1 : END);
         }
         return description.build();
-    }
-
-    @Override
-    public CompletableFuture<List<OffsetResult>> ends(List<OffsetQuery> asked) {
-        queries += asked.size();
-        return CompletableFuture.completedFuture(asked.stream()
-                .map(query -> query.getPartition() == OFFLINE_PARTITION
-                        ? OffsetResult.newBuilder()
-                                .setError(Error.getDefaultInstance())
-                                .build()
-                        : OffsetResult.newBuilder().setOffset(END).build())
-                .toList());
     }
 }
