@@ -195,6 +195,12 @@ public final class PartitionQueries {
             if (query.hasTrimBefore()) {
                 result.setFreedBytes(partition.bytesFreedByTrim(query.getTrimBefore()));
             }
+            if (query.hasOffset()) {
+                var log = partition.status().positions(); // Remote records are assumed to be as large as local ones.
+                double bytesPerOffset =
+                        (double) log.sizeBytes() / Math.max(1, log.logEndOffset() - log.localStartOffset());
+                result.setBacklogBytes((long) (bytesPerOffset * Math.max(0, log.highWatermark() - found.offset())));
+            }
             return result.build();
         });
     }

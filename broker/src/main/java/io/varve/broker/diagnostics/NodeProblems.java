@@ -49,7 +49,7 @@ public final class NodeProblems {
     private static final Set<String> REPORTED_ELSEWHERE = Set.of("DISK_FULL", "DISK_NEARLY_FULL", "QUORUM_UNAVAILABLE");
 
     /** Notices that a node of release 0.5.0 would take for problems, and that its rolling restart would then wait for. */
-    private static final Set<String> NEWER_NOTICES = Set.of(CLOCK_SKEW, DISK_FILLING, SCRUB_OVERDUE);
+    private static final Set<String> NEWER_NOTICES = Set.of(CLOCK_SKEW, DISK_FILLING, SCRUB_OVERDUE, "GROUPS_EVICTED");
 
     private NodeProblems() {}
 
@@ -81,6 +81,9 @@ public final class NodeProblems {
             case SCRUB_OVERDUE ->
                 "raise the rate with `varve config set cluster scrub.bytes.per.second=BYTES`; each MiB/s covers 590 GiB in a week";
             case CLOCK_SKEW -> "synchronize the clock of node " + nodeId + " with NTP; the node needs no restart";
+            case "GROUPS_EVICTED" ->
+                "the log of node " + nodeId
+                        + " has their offsets, for `varve group reset-offsets GROUP --to file:NAME`; delete unused groups, or raise VARVE_MEMORY";
             case HEALING -> "`varve reassign status` shows the reassignments in progress";
             case CHECKPOINT_STALE ->
                 "repair the offline partitions, coordinators or store errors that `varve cluster health` lists";
