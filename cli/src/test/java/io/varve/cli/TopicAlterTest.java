@@ -3,6 +3,7 @@ package io.varve.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.AlterTopicConfigsRequest;
 import io.varve.proto.v1.AlterTopicConfigsResponse;
 import io.varve.proto.v1.ConfigServiceGrpc;
@@ -138,6 +139,18 @@ class TopicAlterTest {
         assertThat(run.out()).doesNotContain("deletes");
         assertThat(run.err().contains("Continue?")).isEqualTo(asks);
         assertThat(isApplied()).isEqualTo(applies);
+    }
+
+    @Test
+    void shouldRaiseTheRetentionOfATopicThatItMayNotDescribe() {
+        var change = changed("retention.ms", WEEK, "-1");
+        node.respond(
+                change,
+                ErrorReasons.error(ErrorReason.ERROR_REASON_TOPIC_AUTHORIZATION_FAILED, "denied").toBuilder(),
+                change);
+
+        assertThat(run("", "", "topic alter t --set retention.ms=-1").exitCode())
+                .isZero();
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.varve.cli.AdminCalls;
 import io.varve.cli.Failures;
 import io.varve.cli.Units;
 import io.varve.proto.Quantities;
+import io.varve.proto.v1.ChangedConfig;
 import io.varve.proto.v1.DescribeTopicsRequest;
 import io.varve.proto.v1.ListOffsetsRequest;
 import io.varve.proto.v1.OffsetResult;
@@ -66,14 +67,32 @@ record DeletionEstimate(String sentence, boolean deletes) {
             TopicDescription topic =
                     calls.call(getDescribeTopicsMethod(), request.build()).getTopics(0);
             return topic.hasError()
-                    ? Optional.of(unknown(change.getTopic(), topic.getError().getMessage()))
+                    ? undescribed(change, topic.getError().getMessage())
                     : of(calls, topic, change, nowMillis);
         } catch (IllegalArgumentException e) {
             return Optional.empty(); // The node refuses this value, and says why.
         } catch (CompletionException e) {
-            return Optional.of(
-                    unknown(change.getTopic(), String.valueOf(Failures.of(e).getMessage())));
+            return undescribed(change, String.valueOf(Failures.of(e).getMessage()));
         }
+    }
+
+    /** Without the topic's description, only the changed configs can show that nothing is deleted. */
+    private static Optional<DeletionEstimate> undescribed(TopicConfigResult change, String cause) {
+        return change.getConfigsList().stream().anyMatch(DeletionEstimate::mayTighten)
+                ? Optional.of(unknown(change.getTopic(), cause))
+                : Optional.empty();
+    }
+
+    private static boolean mayTighten(ChangedConfig config) {
+        String before = config.getBefore();
+        String after = config.getAfter();
+        return switch (config.getName()) {
+            case MILLIS, BYTES ->
+                before.isEmpty() || Limits.limit(after, Long::parseLong) < Limits.limit(before, Long::parseLong);
+            case HOLD, TIERED -> before.equals("true") && !after.equals("true");
+            case POLICY -> !before.equals(after);
+            default -> false;
+        };
     }
 
     private static Optional<DeletionEstimate> of(

@@ -19,6 +19,6 @@ public final class DeletionQuestion {
             return true;
         }
         RetentionUnit.require(change.set(), deletes ? ", and add -y to confirm the deletion" : "");
-        return !deletes || confirmation.given(calls.console(), "The change deletes records.");
+        return !deletes || confirmation.given(calls.console(), "The change can delete records.");
     }
 }
