@@ -57,8 +57,8 @@ public final class DeliveryTime {
             if (retentionMs > 0 && delayMs >= retentionMs) {
                 return refused(
                         topic,
-                        "keeps records for " + retentionMs + " ms, so it would delete this one before its delay of "
-                                + delayMs + " ms is over",
+                        "keeps records for " + retentionMs + " ms, which is shorter than this one's delay of " + delayMs
+                                + " ms",
                         "raise the topic's retention.ms above the delay");
             }
         }

@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -88,7 +89,10 @@ public final class HeldPartitions {
         List<Led> held = led(replicas.get()
                 .filter(one -> one.hold().expiredOffset() > one.hold().offset()));
         var request = DescribeQueueHoldsRequest.newBuilder().setOnlyDisk(true).build();
-        held.stream().flatMap(one -> one.replicas().stream()).distinct().forEach(node -> {
+        Set<Integer> nodes =
+                held.stream().flatMap(one -> one.replicas().stream()).collect(Collectors.toSet());
+        nearlyFull.retainAll(nodes);
+        nodes.forEach(node -> {
             var unused = ask(node, request)
                     .thenApply(answer -> answer.getDiskNearlyFull() ? nearlyFull.add(node) : nearlyFull.remove(node))
                     .exceptionally(silent -> nearlyFull.remove(node));

@@ -64,6 +64,11 @@ public final class QueueHolds {
                 .whenComplete((done, failure) -> isAsking.set(false));
     }
 
+    /** Returns the held offset of every partition, for a deletion by time outside the passes. */
+    public CompletableFuture<ToLongFunction<LogId>> heldOffsets() {
+        return ask().thenApply(positions -> positions::heldOffset);
+    }
+
     /** Returns what the latest pass has used. */
     Positions latest() {
         return latest;

@@ -138,7 +138,7 @@ public final class QueuesFeature implements Feature.WithTopic {
     public void serve(Broker broker) {
         node.serve(QueueForwardService.of(broker));
         node.every("expiring dead letters", Duration.ofMinutes(1), () -> {
-            var expiring = broker.queues().admin().expireDeadLetters();
+            var expiring = holds().heldOffsets().thenCompose(broker.queues().admin()::expireDeadLetters);
         });
         QueueSampler sampler = new QueueSampler(coordinator(), broker.queues().admin());
         node.metrics().collect(new QueueMetrics(sampler::latest, held()::latest));
