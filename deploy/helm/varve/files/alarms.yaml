@@ -132,6 +132,19 @@ groups:
         annotations:
           summary: "queue {{ $labels.queue }} has a backlog, whose oldest record is {{ $value }} s old"
           runbook: docs/runbooks/alerts.md#varvequeuebehind
+      - alert: VarveQueueHoldsRetention
+        expr: sum by (job, cluster, namespace, queue, topic) (varve_queue_held_records) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "topic {{ $labels.topic }} keeps {{ $value }} expired records for queue {{ $labels.queue }}"
+          runbook: docs/runbooks/alerts.md#varvequeueholdsretention
+      - alert: VarveQueueLostRecords
+        expr: max by (job, cluster, namespace, queue, topic) (delta(varve_queue_lost_records[1h])) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "unfinished jobs of queue {{ $labels.queue }} were deleted from topic {{ $labels.topic }}"
+          runbook: docs/runbooks/alerts.md#varvequeuelostrecords
       - alert: VarveTransactionOpenTooLong
         expr: max by (job, cluster, namespace, topic) (varve_partition_oldest_transaction_seconds and varve_partition_leading == 1) > 600
         for: 1m

@@ -16,11 +16,13 @@ import io.varve.proto.v1.ReadRequest;
 import io.varve.proto.v1.ReadResponse;
 import io.varve.proto.v1.RecordsToDelete;
 import io.varve.proto.v1.StoredRecord;
+import io.varve.storage.LogId;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,21 +44,24 @@ final class DeadLetterRetention {
     }
 
     /** Visits the partitions that this node leads, one at a time, unless the previous pass still does. The future never fails. */
-    synchronized CompletableFuture<Void> expire() {
+    synchronized CompletableFuture<Void> expire(ToLongFunction<LogId> heldOffsets) {
         if (pass.isDone()) {
             cluster.image().topics().all().stream()
                     .filter(topic -> topic.acceptsDeadLetters() && !TieringConfigs.isHeld(topic))
-                    .forEach(this::enqueue);
+                    .forEach(topic -> enqueue(topic, heldOffsets));
         }
         return pass;
     }
 
-    private synchronized void enqueue(TopicImage topic) {
+    private synchronized void enqueue(TopicImage topic, ToLongFunction<LogId> heldOffsets) {
         long retentionMillis = Long.parseLong(TopicConfigCatalog.value(topic, TopicConfigCatalog.RETENTION_MS));
         for (PartitionImage one : topic.partitions()) {
             if (retentionMillis >= 0 && one.leader() == cluster.context().node().id()) {
-                pass = pass.thenCompose(previous ->
-                                trim(topic, one.partition(), data.clock().ages().cutoff(retentionMillis)))
+                pass = pass.thenCompose(previous -> trim(
+                                topic,
+                                one.partition(),
+                                data.clock().ages().cutoff(retentionMillis),
+                                heldOffsets.applyAsLong(new LogId(topic.id(), one.partition()))))
                         .exceptionally(failure -> {
                             LOG.debug("the retention of {}-{} has failed", topic.name(), one.partition(), failure);
                             return null;
@@ -65,8 +70,8 @@ final class DeadLetterRetention {
         }
     }
 
-    /** Deletes the handled records that are older than this time. A mirror follows the trims of its source instead. */
-    CompletableFuture<Void> trim(TopicImage topic, int partition, long beforeMillis) {
+    /** Deletes the handled records that are older than this time, up to those that a queue on the topic holds (Q30). A mirror follows the trims of its source instead. */
+    CompletableFuture<Void> trim(TopicImage topic, int partition, long beforeMillis, long heldOffset) {
         if (!TopicConfigCatalog.hasDeletePolicy(topic) || !topic.mode().isWritable()) {
             return CompletableFuture.completedFuture(null);
         }
@@ -83,9 +88,11 @@ final class DeadLetterRetention {
                 .orTimeout(node.timeLeft().toNanos(), TimeUnit.NANOSECONDS)
                 .whenComplete((read, failure) -> session.close())
                 .thenCompose(read -> handledEnd(topic, partition, read, beforeMillis))
+                .thenApply(end -> Math.min(end, heldOffset))
                 .thenCompose(end -> end <= request.getOffset()
                         ? CompletableFuture.completedFuture(null)
-                        : delete(topic, partition, end).thenCompose(done -> trim(topic, partition, beforeMillis)));
+                        : delete(topic, partition, end)
+                                .thenCompose(done -> trim(topic, partition, beforeMillis, heldOffset)));
     }
 
     /** The future has the offset of the first record that must stay, or the end of the read. */

@@ -39,6 +39,7 @@ import io.varve.proto.v1.ResetQueueRequest;
 import io.varve.proto.v1.ResetQueueResponse;
 import io.varve.proto.v1.Resource;
 import io.varve.queue.core.QueuePartition;
+import io.varve.storage.LogId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -46,6 +47,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 
 /**
  * Administers queues, on any node. Each method authorizes its caller (Q22), may be called on an event loop, and never throws. Futures complete on any
@@ -118,8 +120,8 @@ public final class QueueAdmin {
     }
 
     /** The node calls this periodically, for the dead-letter topics that it leads (Q26). The future never fails. */
-    public CompletableFuture<Void> expireDeadLetters() {
-        return retention.expire();
+    public CompletableFuture<Void> expireDeadLetters(ToLongFunction<LogId> heldOffsets) {
+        return retention.expire(heldOffsets);
     }
 
     public CompletableFuture<CreateQueueResponse> createQueue(Caller caller, CreateQueueRequest request) {

@@ -36,6 +36,7 @@ import io.varve.proto.v1.StoredRecord;
 import io.varve.queue.core.QueuePartition;
 import io.varve.queue.state.StateMessages;
 import io.varve.record.Murmur2;
+import io.varve.replication.RetentionHold;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -167,7 +168,8 @@ final class Redrive {
         CompletableFuture<Void> done = step(beforeMillis);
         if (deadLetters != null && !request.getDryRun()) {
             for (int partition : wanted().keySet()) {
-                done = done.thenCompose(previous -> retention.trim(deadLetters(), partition, Long.MAX_VALUE));
+                done = done.thenCompose(
+                        previous -> retention.trim(deadLetters(), partition, Long.MAX_VALUE, RetentionHold.NONE));
             }
         }
         return done.thenApply(trimmed -> RemoveDeadLettersResponse.newBuilder()

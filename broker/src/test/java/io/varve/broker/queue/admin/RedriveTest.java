@@ -63,6 +63,7 @@ class RedriveTest {
     private AdminFixture fixture;
 
     private QueueSession worker;
+    private volatile long heldOffset = Long.MAX_VALUE;
 
     @BeforeEach
     void rejectFourRecords(@TempDir Path directory) throws Exception {
@@ -130,6 +131,16 @@ class RedriveTest {
     }
 
     @Test
+    void shouldExpireNoDeadLetterThatAQueueOnTheirTopicHasNotFinished() {
+        heldOffset = 2;
+        redrive(request());
+
+        soon().until(() -> deadStartAfterRetention() > 0);
+
+        assertThat(deadStartAfterRetention()).isEqualTo(2);
+    }
+
+    @Test
     void shouldKeepWhatARedriveHasSkippedUntilItIsRemoved() {
         fixture.trim(1);
         fixture.node.configure(TopicConfigCatalog.CLEANUP_POLICY, "compact");
@@ -174,7 +185,7 @@ class RedriveTest {
     }
 
     private long deadStartAfterRetention() {
-        fixture.admin.expireDeadLetters().join();
+        fixture.admin.expireDeadLetters(id -> heldOffset).join();
         return fixture.node.partition(DEAD).logStartOffset();
     }
 
