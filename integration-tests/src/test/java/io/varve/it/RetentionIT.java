@@ -27,7 +27,6 @@ class RetentionIT {
     private static final int VALUE_BYTES = 1000;
     private static final int BATCH_BYTES = 4096;
     private static final int SEGMENT_BYTES = 32 * 1024;
-    private static final int RECORDS_PER_SEGMENT_MAX = SEGMENT_BYTES / VALUE_BYTES;
 
     @RegisterExtension
     static final RunningNode NODE = new RunningNode(Map.of("retention.check.interval.ms", 100));
@@ -47,18 +46,19 @@ class RetentionIT {
     }
 
     @Test
-    void shouldRemoveSegmentsWhoseRecordsAreAllTooOld() {
-        TopicPartition partition = NODE.create(NewTopic.of("by-time", 1)
-                .config("segment.bytes", SEGMENT_BYTES)
-                .config("retention.ms", Duration.ofMinutes(10).toMillis()));
-        long now = System.currentTimeMillis();
+    void shouldCountTheAgeOfOldTimestampsFromTheirArrival() { // K11
+        long old = System.currentTimeMillis() - Duration.ofDays(30).toMillis();
+        TopicPartition imported = NODE.create(NewTopic.of("imported", 1));
+        TopicPartition seconds = NODE.create(NewTopic.of("seconds", 1));
+        TopicPartition brief = NODE.create(NewTopic.of("brief", 1).config("retention.ms", 1000));
 
-        produce(partition, 200, now - Duration.ofMinutes(30).toMillis());
-        produce(partition, 200, now);
+        produce(imported, 200, old);
+        produce(seconds, 200, System.currentTimeMillis() / 1000);
+        produce(brief, 200, old);
 
-        await().atMost(DEADLINE).until(() -> beginning(partition) > 200 - RECORDS_PER_SEGMENT_MAX);
-        assertThat(beginning(partition)).as("what is young stays").isLessThanOrEqualTo(200);
-        assertReadable(partition, 400);
+        await().atMost(DEADLINE).until(() -> beginning(brief) == 200);
+        assertThat(beginning(imported)).isZero();
+        assertThat(beginning(seconds)).isZero();
     }
 
     @Test

@@ -54,7 +54,7 @@ final class NextSteps {
         return !p.hasLeader()
                 && p.isr().isEmpty()
                 && p.elr().isEmpty()
-                && !TopicConfigCatalog.BALANCED.equals(
+                && TopicConfigCatalog.MANUAL.equals(
                         TopicConfigCatalog.value(topic, TopicConfigCatalog.UNCLEAN_RECOVERY));
     }
 

@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
- * Finds the topics whose records a restore (O18) or an unclean election (O5) has left only in the remote store, whatever their local retention.
+ * Finds the topics whose records an unclean election (O5), or a restore beyond their local retention (O29), has left only in the remote store.
  * <i>Thread-safe.</i>
  */
 final class SingleCopies {

@@ -339,6 +339,21 @@ class FaultTableTest {
     }
 
     @Test
+    void shouldNameTheMissingReplicaAndTheCommandForACautiousRecovery() { // P31
+        leader = 0;
+        isr = List.of();
+        recovery = "cautious";
+        fenced.add(3);
+        reports.remove(3);
+        errors.put(3, NodeSurvey.REFUSED);
+
+        assertThat(List.of(health().getProblemsList(), topic().getProblemsList()))
+                .allSatisfy(problems -> assertThat(problems)
+                        .anySatisfy(problem -> assertThat(problem.getNextStep())
+                                .contains("start node 3", "`varve partition recover orders/0`")));
+    }
+
+    @Test
     void shouldNotLetAClientRetryAnUnknownTopic() {
         try (TestBroker node = new TestBroker()) {
             var request = ExplainRequest.newBuilder().setTopic("billing").build();

@@ -298,8 +298,7 @@ final class RemoteRestore extends ReportCommand {
                 .append(
                         results.isEmpty()
                                 ? ""
-                                : "The remote store has the only copy of the restored records, except in compacted topics.\n"
-                                        + "Restored topics expire no records (remote.retention.hold). Check their retention, and then run: varve remote release\n");
+                                : "Restored topics expire no records (remote.retention.hold). Check their retention, and then run: varve remote release\n");
         int code = finish(failures, plan.toBuilder().addAllResults(results), text);
         return hasSkipped ? ExitStatus.PARTIAL.code() : code;
     }

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.AlterClusterConfigsRequest;
-import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.ClusterServiceGrpc;
 import io.varve.proto.v1.ConfigServiceGrpc;
 import io.varve.proto.v1.DescribeProtectionRequest;
@@ -57,7 +56,7 @@ class RestoredClusterTest {
         eventually(() -> ConfigServiceGrpc.newBlockingStub(old.channel()).alterClusterConfigs(enable.build()));
         awaitPoint(old); // O22: it needs no topic.
         old.create(TestNode.topic("orders", 1, 1));
-        append(old);
+        LateRecord late = LateRecord.append(old, "orders");
         int id = register(old, "long");
         awaitPoint(old);
 
@@ -81,6 +80,7 @@ class RestoredClusterTest {
                         .getNotesList())
                 .isEmpty();
 
+        late.assertSameAgeOn(next); // K13
         assertThat(append(next)).isEqualTo(1);
         assertThat(register(next, "int")).isGreaterThan(id);
         assertThat(register(next, "long")).isEqualTo(id);
@@ -89,11 +89,8 @@ class RestoredClusterTest {
             assertThat(ClusterServiceGrpc.newBlockingStub(next.channel())
                             .describeProtection(DescribeProtectionRequest.getDefaultInstance()))
                     .matches(DescribeProtectionResponse::getComplete)
-                    .satisfies(response -> assertThat(response.getSummary()).contains("only one copy"))
-                    .satisfies(response -> assertThat(response.getCopies(0).getNoticesList())
-                            .filteredOn(notice -> notice.getReason().equals("ONE_COPY"))
-                            .extracting(ClusterProblem::getSubject)
-                            .containsExactly("topic=orders"));
+                    .as("O29: the records are on the node again")
+                    .satisfies(response -> assertThat(response.toString()).doesNotContain("one copy", "ONE_COPY"));
             assertThat(Scrapes.of(List.of(old)).sum("varve_protection_restore_point_age_seconds"))
                     .isPositive();
         });
@@ -142,6 +139,7 @@ class RestoredClusterTest {
                 session.timeout.ms: 10000
                 remote.url: "file://%1$s/store"
                 remote.upload.interval.ms: 2000
+                retention.check.interval.ms: 200
                 backup.key.file: "%1$s/key"
                 """.formatted(
                         directory, name, Uuids.toText(new UUID(2, 2)), VoterNode.freePort(), VoterNode.freePort()))));

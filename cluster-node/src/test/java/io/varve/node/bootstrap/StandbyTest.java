@@ -27,7 +27,6 @@ import io.varve.proto.v1.MirrorServiceGrpc;
 import io.varve.proto.v1.MirrorSettings;
 import io.varve.proto.v1.MqttDirection;
 import io.varve.proto.v1.MqttServiceGrpc;
-import io.varve.proto.v1.NewRecord;
 import io.varve.proto.v1.OffsetReset;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.PromoteMirrorRequest;
@@ -63,7 +62,7 @@ class StandbyTest {
         Files.writeString(directory.resolve("key"), "k".repeat(44));
         try (TestNode east = start("east");
                 TestNode west = start("west")) {
-            fill(east);
+            LateRecord late = fill(east);
             int first = register(east, "int");
 
             follow(west, east);
@@ -74,6 +73,7 @@ class StandbyTest {
                             .getDifferencesList())
                     .isEmpty();
             switchOver(east, west);
+            late.assertSameAgeOn(west); // X29
             assertThat(security(west)
                             .listRules(ListRulesRequest.getDefaultInstance())
                             .getRulesList())
@@ -114,9 +114,9 @@ class StandbyTest {
         }
     }
 
-    private void fill(TestNode east) throws Exception {
+    private LateRecord fill(TestNode east) throws Exception {
         east.create(TestNode.topic("jobs", 1, 1));
-        east.append("jobs", 0, NewRecord.newBuilder());
+        LateRecord late = LateRecord.append(east, "jobs");
         security(east).changeRules(ChangeRulesRequest.newBuilder().addAdded(ACL).build());
         whenLoaded(() -> queues(east)
                 .createQueue(CreateQueueRequest.newBuilder()
@@ -137,12 +137,14 @@ class StandbyTest {
                         .setTopic("jobs")
                         .setDirection(MqttDirection.MQTT_DIRECTION_BOTH)
                         .build());
+        return late;
     }
 
     private TestNode start(String name) throws Exception {
         return TestNode.start(directory.resolve(name), "backup.key.file: " + directory.resolve("key"), """
     mirror.allow.bootstrap: true
     mqtt.state.partitions: 1
+    retention.check.interval.ms: 200
     listeners:
       - {name: public, bind: "127.0.0.1:0"}
       - {name: kafka, protocol: kafka, bind: "127.0.0.1:0"}

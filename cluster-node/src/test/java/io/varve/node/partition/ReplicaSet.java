@@ -144,7 +144,16 @@ final class ReplicaSet implements AutoCloseable {
 
     /** Restarts a disconnected node under a new node epoch. */
     void restart(Node node, boolean isClean) throws Exception {
+        restart(node, isClean, () -> {});
+    }
+
+    interface Step {
+        void run() throws Exception;
+    }
+
+    void restart(Node node, boolean isClean, Step whileDown) throws Exception {
         node.stop(isClean);
+        whileDown.run();
         node.start();
     }
 
@@ -225,6 +234,11 @@ final class ReplicaSet implements AutoCloseable {
         @Override
         public boolean isEligible(int nodeId) {
             return eligible.contains(nodeId);
+        }
+
+        @Override
+        public boolean allowsArrivals() {
+            return true;
         }
 
         @Override

@@ -12,6 +12,7 @@ import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.image.TopicsImage;
 import io.varve.metadata.machine.RepairWaits;
 import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.storage.Durability;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 import org.pcollections.PSortedMap;
 
 /**
- * The {@code balanced} unclean recovery of partitions with no replica that is known to be complete (P31). It waits for all members of the last
- * known ELR, queries them and every other live replica, and elects the most complete log. It also compares the logs of ELR members that have
+ * The automatic unclean recovery of partitions with no replica that is known to be complete (P31). It waits for all members of the last
+ * known ELR, or with {@code cautious} for all replicas, queries them and every other live replica, and elects the most complete log. It also compares the logs of ELR members that have
  * crashed, whatever the topic's recovery is (H9). <i>Confined to the controller's loop.</i> Its state is not replicated, so a new controller
  * queries again.
  */
@@ -81,12 +82,19 @@ final class BalancedRecovery {
         scannedBrokers = null;
     }
 
-    /** Returns whether a partition has no leader, ISR or ELR, and uses balanced recovery. */
+    /** Returns whether a partition has no leader, ISR or ELR, and does not leave its recovery to an operator. */
     static boolean needsRecovery(TopicImage topic, PartitionImage p) {
         return !p.hasLeader()
                 && p.isr().isEmpty()
                 && p.elr().isEmpty()
-                && TopicConfigCatalog.BALANCED.equals(
+                && !TopicConfigCatalog.MANUAL.equals(
+                        TopicConfigCatalog.value(topic, TopicConfigCatalog.UNCLEAN_RECOVERY));
+    }
+
+    /** A flushed replica that is missing may have acknowledged records that the others have lost, and the election would truncate them. */
+    private static boolean awaitsAll(TopicImage topic) {
+        return topic.durability() == Durability.FLUSHED
+                && TopicConfigCatalog.CAUTIOUS.equals(
                         TopicConfigCatalog.value(topic, TopicConfigCatalog.UNCLEAN_RECOVERY));
     }
 
@@ -201,9 +209,15 @@ final class BalancedRecovery {
         boolean complete = true;
         boolean ofLast = false; // whether a member of the last known ELR has reported
         boolean absent = false; // whether any replica's state is unknown
+        boolean awaitsAll = awaitsAll(image.topic(id.topicId()).orElseThrow());
         for (int node : p.replicas()) {
             boolean last = p.lastKnownElr().contains(node);
             var broker = image.broker(node).filter(b -> !b.fenced());
+            // An unregistered node cannot return.
+            complete &= !awaitsAll
+                    || image.broker(node)
+                            .map(b -> !b.fenced() && one.hasReport(new BrokerRef(node, b.epoch())))
+                            .orElse(true);
             if (broker.isEmpty()) {
                 if (last) {
                     return Optional.empty(); // Wait for every member of the last known ELR.

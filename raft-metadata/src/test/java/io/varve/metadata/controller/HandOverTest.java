@@ -130,6 +130,44 @@ class HandOverTest extends ControllerOverLog {
         assertThat(p.lastUncleanEpoch()).isEqualTo(p.leaderEpoch());
     }
 
+    /** Nodes 2 and 3 were the last complete replicas of a flushed topic, and report from other disks. Node 4 is down. */
+    private void loseTwoDisks(Map<String, String> configs) {
+        world.create("t", List.of(4, 2, 3), configs);
+        List.of(4, 2, 3).forEach(world::fence);
+        for (int node : List.of(2, 3)) {
+            world.replaceDisk(node);
+            world.unfence(node);
+        }
+        image = world.image();
+        assertThat(partitions().get(0).lastKnownElr()).containsExactly(2, 3);
+        lead(1);
+        pass(500, 1, 2, 3);
+        report(2, 1, 50, 50);
+        report(3, 0, 0, 0);
+        pass(30_000, 1, 2, 3);
+    }
+
+    @Test
+    void shouldWaitForAMissingReplicaOfAFlushedTopicAndElectItWhenItReturns() { // P31
+        loseTwoDisks(Map.of());
+        assertThat(partitions().get(0).hasLeader()).isFalse();
+
+        heartbeat(4);
+        applyAll();
+        pass(30_000, 1, 2, 3, 4);
+        assertThat(partitions().get(0).hasLeader()).as("it has not reported").isFalse();
+        List.of(2, 3).forEach(node -> report(node, 1, 50, 50));
+        report(4, 1, 100, 100);
+
+        assertThat(partitions().get(0).leader()).isEqualTo(4);
+    }
+
+    @Test
+    void shouldNotWaitForAMissingReplicaWithBalancedRecovery() { // P31
+        loseTwoDisks(Map.of("unclean.recovery", "balanced"));
+        assertThat(partitions().get(0).leader()).isEqualTo(2);
+    }
+
     @Test
     void shouldPreferLaterEpochToLongerLog() {
         askLastMembers();

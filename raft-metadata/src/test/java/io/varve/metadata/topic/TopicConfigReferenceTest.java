@@ -44,7 +44,7 @@ class TopicConfigReferenceTest {
                     + " their disk space when the whole segment has expired.",
             TopicConfigCatalog.UNCLEAN_RECOVERY,
             "Kafka clients see this config as `unclean.leader.election.enable`: `true` is `balanced` and `false` is"
-                    + " `manual`. Kafka's default is `false`.");
+                    + " `manual`. They see `cautious` as `false`, which is also Kafka's default.");
 
     private static final String INTRODUCTION = """
             # Topic configs

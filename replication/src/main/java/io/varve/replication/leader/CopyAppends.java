@@ -107,7 +107,7 @@ record CopyAppends(LedEpoch epoch, ProducerStates producers, InFlight uncommitte
 
     /** Consumes the chunk's reference. Returns false if the log has failed. */
     private boolean stage(Chunk chunk, long nowMillis) {
-        chunk.assign(epoch.log.stagedEndOffset(), epoch.leaderEpoch); // X6
+        chunk.assign(epoch.log.stagedEndOffset(), epoch.isReloading ? chunk.leaderEpoch() : epoch.leaderEpoch); // X6
         chunk.limitTombstoneHorizon(0); // X10: every replica gets this batch as it is.
         try {
             if (!epoch.log.stage(chunk.retain())) {

@@ -10,6 +10,7 @@ import io.varve.replication.LeaderState;
 import io.varve.replication.RejectReason;
 import io.varve.replication.ReplicaSettings;
 import io.varve.replication.StartMoved;
+import io.varve.replication.TierSettings;
 import io.varve.replication.WriteMode;
 import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.producer.ProducerStates;
@@ -59,7 +60,11 @@ public final class Leader {
         this.highWatermark = highWatermark;
         this.pendingAppends = new PendingAppends(parts.partition());
         long start = log.stagedEndOffset(); // P4
-        log.assignEpoch(now.leaderEpoch(), start);
+        TierSettings tiering = settings.tiering();
+        boolean isReloading = now.mode() == WriteMode.MIRROR && tiering != null && tiering.isRestoring();
+        if (!isReloading) { // O29: its batches have earlier epochs, and it appends none of its own.
+            log.assignEpoch(now.leaderEpoch(), start);
+        }
         this.acks = new AckTracker(settings.nodeId(), settings.durability(), highWatermark);
         acks.begin(now.isr(), now.minIsr(), log.writtenEndOffset(), log.flushedEndOffset());
         this.epoch = new LedEpoch(parts, settings.nodeId(), now.leaderEpoch(), start, acks, members);
@@ -72,6 +77,7 @@ public final class Leader {
         epoch.maxBatchBytes = settings.maxBatchBytes();
         epoch.isCompacted = settings.compacted();
         epoch.mode = now.mode();
+        epoch.isReloading = isReloading;
         this.producers = producers;
         if (now.mode() != WriteMode.MIRROR) { // X22: before any other append of this epoch
             copies().abortOpenTransactions();

@@ -33,6 +33,7 @@ final class LedEpoch {
     final LeaderSettings bounds;
     private final LeaderParts parts;
     WriteMode mode = WriteMode.WRITABLE; // It is set once, before the first event (X4).
+    boolean isReloading; // O29; it is set with the mode
     int maxBatchBytes; // the topic's max.message.bytes
     boolean isolated; // The node has lost contact with the controller.
     boolean isOnlyReplica;

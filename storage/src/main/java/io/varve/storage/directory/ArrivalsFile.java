@@ -53,6 +53,11 @@ final class ArrivalsFile {
         }
     }
 
+    boolean isDamaged() throws IOException {
+        return files.exists(path)
+                && SmallFile.readTolerantly(files, path, MAGIC).isEmpty();
+    }
+
     private void decode(ByteBuffer in, Map<LogId, SegmentedLog> logs) { // holds this
         file.found(in);
         while (in.hasRemaining()) {

@@ -74,6 +74,10 @@ public final class DirectoryCheck {
         }
         EpochFile epochs = EpochFile.inspect(files, path.resolve("epochs"));
         reportSharedFile("epochs", epochs.damaged(), "the next start rebuilds the leader epochs from the batches");
+        reportSharedFile(
+                "arrivals",
+                new ArrivalsFile(files, path).isDamaged(),
+                "the ages of records start again, unless their leader has them");
         @Nullable
         Map<LogId, Checkpoint> checkpoints = new Checkpoints(files, path).read().orElse(null);
         boolean missing = checkpoints == null && !catalogue.ids().isEmpty();

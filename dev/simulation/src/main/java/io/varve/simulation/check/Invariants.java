@@ -25,6 +25,7 @@ final class Invariants {
                 new FlushedSurvives(e),
                 new MembershipShape(e),
                 new UncleanStaysOut(e),
+                new CautiousElections(e),
                 new AckOnlyInEpoch(e),
                 new AckedDurability(e),
                 new StableVisiblePrefix(e),

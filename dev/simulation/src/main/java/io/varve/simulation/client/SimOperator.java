@@ -58,7 +58,7 @@ public final class SimOperator {
     private final NodeCalls calls;
     private boolean recovering;
     private long done;
-    private boolean manualRecovery;
+    private String recovery = "";
     private int lostNode;
 
     public SimOperator(ClientHost host, List<Integer> nodes, OperatorView view) {
@@ -68,9 +68,9 @@ public final class SimOperator {
         this.calls = new NodeCalls(host);
     }
 
-    /** From now on topics are made so that only an administrator decides about lost records (P31). */
-    public void recoverManually() {
-        manualRecovery = true;
+    /** From now on topics are made with this {@code unclean.recovery}, or without one if it is empty (P31). */
+    public void recoverBy(String value) {
+        recovery = value;
     }
 
     /** No recovery waits for this node any more, because it will never return. */
@@ -89,8 +89,8 @@ public final class SimOperator {
     public void createTopic(String name, int partitions, int replicas, int minIsr, Durability durability) {
         SortedMap<String, String> configs = new TreeMap<>();
         configs.put("durability", durability.word());
-        if (manualRecovery) {
-            configs.put("unclean.recovery", "manual");
+        if (!recovery.isEmpty()) {
+            configs.put("unclean.recovery", recovery);
         }
         if (minIsr > 0) {
             configs.put("min.insync.replicas", Integer.toString(minIsr));

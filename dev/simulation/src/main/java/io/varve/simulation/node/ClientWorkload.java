@@ -66,10 +66,9 @@ final class ClientWorkload implements World.Administration {
         this.view = view;
         this.random = world.random().stream("traffic");
         this.operator = new SimOperator(world.newClient(), nodes(), view);
-        this.manual = random.nextInt(3) == 0;
-        if (manual) {
-            operator.recoverManually();
-        }
+        String recovery = List.of("manual", "balanced", "").get(random.nextInt(3));
+        this.manual = recovery.equals("manual");
+        operator.recoverBy(recovery);
         // Transactions and queues replace half of the plain clients, so that their runs take no longer than others.
         int share = world.plan().shape().transactions() || world.plan().shape().queues() ? 2 : 1;
         for (int i = 0; i * share < world.plan().shape().producers(); i++) {

@@ -32,6 +32,7 @@ import io.varve.replication.Partition;
 import io.varve.replication.ReadIsolation;
 import io.varve.replication.RejectReason;
 import io.varve.simulation.tiering.CutChecks;
+import io.varve.storage.Arrivals;
 import io.varve.storage.Chunk;
 import io.varve.storage.LogId;
 import io.varve.tiering.backup.BackupPort;
@@ -223,6 +224,14 @@ final class SimBackupPort implements BackupPort {
         partition.appendCopy(
                 new CopyAppend(chunks, leaderEpoch, loop.nowNanos() + TIMEOUT.toNanos(), result::complete));
         return result;
+    }
+
+    @Override
+    public void adopt(LogId log, int leaderEpoch, Arrivals arrivals) {
+        Partition partition = node.partition(log);
+        if (partition != null) {
+            partition.arrivals().adopt(leaderEpoch, arrivals);
+        }
     }
 
     @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.tiering;
 
+import io.varve.record.BatchCopy;
 import io.varve.record.BatchHeader;
 import io.varve.simulation.mirror.Batch;
 import io.varve.simulation.mirror.Batch.Item;
@@ -55,11 +56,11 @@ final class History {
 
     void add(Batch batch) {
         batches.add(batch);
+        long producerId = BatchCopy.copiedProducerId(batch.producerId()); // O29: a transaction can span both tiers.
         if (batch.kind() == Kind.TRANSACTIONAL) {
-            open.computeIfAbsent(batch.producerId(), producer -> new ArrayList<>())
-                    .add(batch);
-        } else if (isMarker(batch) && open.containsKey(batch.producerId())) {
-            Objects.requireNonNull(open.remove(batch.producerId()))
+            open.computeIfAbsent(producerId, producer -> new ArrayList<>()).add(batch);
+        } else if (isMarker(batch) && open.containsKey(producerId)) {
+            Objects.requireNonNull(open.remove(producerId))
                     .forEach(data -> outcomes.put(data.baseOffset(), batch.kind()));
         }
     }
@@ -94,10 +95,19 @@ final class History {
         return offset >= 0 && offset < endOffset() ? batches.get(countBelow(offset)) : null;
     }
 
-    /** Whether it has exactly this batch, with the same offsets and leader epoch. */
+    /** Whether it has exactly this batch, with the same offsets and leader epoch, or one is the other as a restore loads it (O29). */
     boolean has(Batch batch) {
         Batch here = at(batch.baseOffset());
-        return here != null && here.bytes().equals(batch.bytes());
+        return here != null
+                && (here.bytes().equals(batch.bytes()) || isLoadedAs(here, batch) || isLoadedAs(batch, here));
+    }
+
+    private static boolean isLoadedAs(Batch uploaded, Batch local) {
+        BatchCopy copy = new BatchCopy(uploaded.baseOffset(), Integer.MAX_VALUE);
+        copy.addAll(uploaded.bytes().asReadOnlyBuffer());
+        ByteBuffer loaded = copy.batches().get(0);
+        BatchHeader.assign(loaded, 0, uploaded.baseOffset(), epochOf(uploaded));
+        return loaded.equals(local.bytes());
     }
 
     /** Whether it has this record. */

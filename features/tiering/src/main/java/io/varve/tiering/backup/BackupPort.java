@@ -13,6 +13,7 @@ import io.varve.proto.v1.OffsetQuery;
 import io.varve.replication.AppendResult;
 import io.varve.replication.LeaderState;
 import io.varve.replication.OffsetAnswer;
+import io.varve.storage.Arrivals;
 import io.varve.storage.LogId;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -59,6 +60,9 @@ public interface BackupPort {
 
     /** As {@code PartitionWriter.appendCopy}, on this node's replica. The batches are copied before it returns. */
     CompletableFuture<AppendResult> append(LogId log, int leaderEpoch, List<ByteBuffer> batches);
+
+    /** As {@code PartitionArrivals.adopt}, on this node's replica. */
+    void adopt(LogId log, int leaderEpoch, Arrivals arrivals);
 
     /** As {@code Partition.trimCopy}, on this node's replica. */
     CompletableFuture<OffsetAnswer> trim(LogId log, int leaderEpoch, long offset);

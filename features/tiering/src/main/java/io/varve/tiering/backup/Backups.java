@@ -79,7 +79,7 @@ public final class Backups implements AutoCloseable {
     private final Bucket bucket;
     private final BackupPort port;
     private final RandomGenerator random;
-    private final CompactedLoader loader;
+    private final RestoreLoader loader;
     private final FinalBackups finalBackups;
     private @Nullable Duties duties;
     private int surveys;
@@ -91,7 +91,7 @@ public final class Backups implements AutoCloseable {
         this.port = port;
         this.random = random;
         this.finalBackups = new FinalBackups(bucket, port, random);
-        this.loader = new CompactedLoader(bucket, port);
+        this.loader = new RestoreLoader(bucket, port);
         loop.post(this::tick);
     }
 

@@ -29,6 +29,7 @@ import io.varve.replication.AppendResult;
 import io.varve.replication.LeaderState;
 import io.varve.replication.OffsetAnswer;
 import io.varve.replication.Partition;
+import io.varve.storage.Arrivals;
 import io.varve.storage.LogId;
 import io.varve.tiering.check.ClusterUploads;
 import java.nio.ByteBuffer;
@@ -263,6 +264,14 @@ public record BrokerBackupPort(
             writer.appendCopy(partition, batches, leaderEpoch, APPEND_TIMEOUT_MILLIS, result::complete);
             return result;
         });
+    }
+
+    @Override
+    public void adopt(LogId log, int leaderEpoch, Arrivals arrivals) {
+        Partition partition = broker.data().lookup().find(log.topicId(), log.partition());
+        if (partition != null) {
+            partition.arrivals().adopt(leaderEpoch, arrivals);
+        }
     }
 
     @Override

@@ -153,6 +153,14 @@ final class Claim {
                 return commit(manifest.toBuilder(), start);
             });
         }
+        if (local.tiering().isRestoring() && local.mode() == WriteMode.MIRROR && local.endOffset() < end) { // O29
+            // The local batches will have other producer ids.
+            Manifest.Builder reloaded = manifest.toBuilder().clearLastBatchCrc();
+            long from = reloadOffset(manifest);
+            return reconciles && start == local.endOffset() && start <= from
+                    ? takeOver(reloaded).thenApply(remoteEnd -> from)
+                    : commit(reloaded, 0);
+        }
         return difference(manifest, Math.max(start, manifest.getLogStartOffset()))
                 .thenCompose(difference -> {
                     if (difference.isEmpty()) {
@@ -166,6 +174,25 @@ final class Claim {
                     }
                     return takeOver(manifest.toBuilder());
                 });
+    }
+
+    /** O29: returns where the entries begin that local retention covers. The first can begin inside a batch, so it counts from offset 0. */
+    private long reloadOffset(Manifest manifest) {
+        long limitBytes = local.tiering().localRetentionBytes();
+        long limitMillis = local.tiering().localRetentionMillis();
+        long laterBytes = Manifests.sizeBytes(manifest.getEntriesList());
+        long offset = 0;
+        for (ObjectEntry entry : manifest.getEntriesList()) {
+            laterBytes -= entry.getSizeBytes();
+            if ((limitBytes == LogSettings.UNLIMITED || laterBytes < limitBytes)
+                    && (limitMillis == LogSettings.UNLIMITED
+                            || Manifests.newestMillis(entry)
+                                    >= node.loop.clock().ages().cutoff(limitMillis))) {
+                return offset;
+            }
+            offset = entry.getEndOffset();
+        }
+        return manifest.getEndOffset();
     }
 
     /**

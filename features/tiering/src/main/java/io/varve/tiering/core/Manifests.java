@@ -157,7 +157,7 @@ public final class Manifests {
         return entries.stream().mapToLong(ObjectEntry::getSizeBytes).sum();
     }
 
-    static List<EpochEntry> epochs(Manifest manifest) {
+    public static List<EpochEntry> epochs(Manifest manifest) {
         return manifest.getEpochsList().stream()
                 .map(epoch -> new EpochEntry(epoch.getLeaderEpoch(), epoch.getStartOffset()))
                 .toList();

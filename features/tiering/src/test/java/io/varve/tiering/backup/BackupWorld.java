@@ -46,6 +46,7 @@ import io.varve.replication.AppendResult;
 import io.varve.replication.LeaderState;
 import io.varve.replication.OffsetAnswer;
 import io.varve.replication.WriteMode;
+import io.varve.storage.Arrivals;
 import io.varve.storage.LogId;
 import io.varve.tiering.format.DataObjectWriter;
 import io.varve.tiering.format.Formats;
@@ -385,6 +386,9 @@ final class BackupWorld implements BackupPort, Loop {
         }
         return CompletableFuture.completedFuture(new AppendResult.Appended(0, -1, logStart));
     }
+
+    @Override
+    public void adopt(LogId id, int leaderEpoch, Arrivals arrivals) {}
 
     @Override
     public CompletableFuture<OffsetAnswer> trim(LogId id, int leaderEpoch, long offset) {

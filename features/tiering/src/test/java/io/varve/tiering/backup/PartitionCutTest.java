@@ -209,7 +209,7 @@ class PartitionCutTest {
             world.backups.close();
             world.await(world.controller.beginRestore(spec, topic, new RemotePrefix(new UUID(2, 2), 0), store));
             world.await(world.controller.loadRestore(topic, 0));
-            var loader = new CompactedLoader(world.bucket(), world);
+            var loader = new RestoreLoader(world.bucket(), world);
             loader.tick();
             world.await(world.bucket().after(1));
             assertThat(loader.warning()).isEmpty();

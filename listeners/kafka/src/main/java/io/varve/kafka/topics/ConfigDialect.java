@@ -65,7 +65,7 @@ record ConfigDialect(int featureLevel) {
     static String recovery(String unclean) {
         return switch (unclean.toLowerCase(Locale.ROOT)) {
             case "true" -> TopicConfigCatalog.BALANCED;
-            case "false" -> "manual";
+            case "false" -> TopicConfigCatalog.MANUAL;
             default ->
                 throw Errors.INVALID_CONFIG.exception(
                         "topic config " + UNCLEAN_ELECTION + " = \"" + unclean + "\" is neither true nor false");

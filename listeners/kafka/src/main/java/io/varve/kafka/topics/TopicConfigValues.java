@@ -88,7 +88,8 @@ final class TopicConfigValues {
                 stored.source(),
                 ConfigType.BOOLEAN,
                 false,
-                "Kafka's name for " + storedName + ": false is manual, true is " + TopicConfigCatalog.BALANCED + ".");
+                "Kafka's name for " + storedName
+                        + ": true is balanced, and false is manual, or cautious if it is not set.");
     }
 
     static ConfigType type(TopicConfigKey key) {

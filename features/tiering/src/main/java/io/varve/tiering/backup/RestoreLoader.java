@@ -7,14 +7,19 @@ import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.image.TopicRestore;
 import io.varve.proto.tiering.v1.Footer;
+import io.varve.proto.tiering.v1.Manifest;
 import io.varve.proto.tiering.v1.ObjectEntry;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.record.BatchCopy;
+import io.varve.record.BatchHeader;
 import io.varve.record.InvalidBatchException;
 import io.varve.replication.AppendResult;
 import io.varve.replication.LeaderState;
 import io.varve.replication.OffsetAnswer;
+import io.varve.storage.Arrivals;
+import io.varve.storage.EpochEntry;
 import io.varve.storage.LogId;
+import io.varve.tiering.core.Manifests;
 import io.varve.tiering.format.Formats;
 import io.varve.tiering.format.Keys;
 import java.nio.ByteBuffer;
@@ -32,11 +37,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Appends the copied objects of compacted topics to the partitions that this node leads (O19). The log end offset is the only position, so a new
+ * Appends the copied objects of a restore to the partitions that this node leads (O19, O29). The log end offset is the only position, so a new
  * leader continues by itself. It holds one object, which counts against the read budget (O12). <i>Confined to the loop.</i>
  */
-final class CompactedLoader {
-    private static final Logger LOG = LoggerFactory.getLogger(CompactedLoader.class);
+final class RestoreLoader {
+    private static final Logger LOG = LoggerFactory.getLogger(RestoreLoader.class);
 
     /** One leader epoch of a partition to load. */
     private record Load(String topic, RemotePrefix prefix, int partition, int leaderEpoch) {
@@ -57,7 +62,7 @@ final class CompactedLoader {
     private long seenIndex = -1;
     private boolean isBusy;
 
-    CompactedLoader(Bucket bucket, BackupPort port) {
+    RestoreLoader(Bucket bucket, BackupPort port) {
         this.bucket = bucket;
         this.port = port;
     }
@@ -93,10 +98,9 @@ final class CompactedLoader {
     private Set<Load> loads(MetadataImage image) {
         Set<Load> loads = new LinkedHashSet<>();
         for (TopicImage topic : image.topics().all()) {
-            if (!topic.isTiered()
-                    && topic.restore()
-                            .filter(restore -> restore.phase() == TopicRestore.Phase.LOADING)
-                            .isPresent()) {
+            if (topic.restore()
+                    .filter(restore -> restore.phase() == TopicRestore.Phase.LOADING)
+                    .isPresent()) {
                 topic.partitions().stream()
                         .filter(partition -> partition.leader() == port.nodeId())
                         .forEach(partition -> loads.add(new Load(
@@ -127,14 +131,25 @@ final class CompactedLoader {
             LeaderState state = found.filter(leader -> leader.leaderEpoch() == load.leaderEpoch())
                     .orElseThrow(() -> new BrokerException(
                             ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER, "this node does not lead it yet"));
-            Position position = new Position(load, state.logEndOffset());
-            return bucket.manifest(load.directory())
-                    .thenCompose(manifest -> position.appendAll(manifest.getEntriesList())
-                            .thenCompose(appended -> position.append(copy -> copy.fillTo(manifest.getEndOffset())))
-                            .thenCompose(filled -> state.logStartOffset() < manifest.getLogStartOffset()
-                                    ? trim(load, manifest.getLogStartOffset())
-                                    : Bucket.done()));
+            return bucket.manifest(load.directory()).thenCompose(manifest -> {
+                port.adopt(load.log(), load.leaderEpoch(), arrivals(manifest));
+                Position position = new Position(load, manifest, state.logEndOffset());
+                return position.appendAll(manifest.getEntriesList())
+                        .thenCompose(appended -> position.append(copy -> copy.fillTo(manifest.getEndOffset())))
+                        .thenCompose(filled -> state.logStartOffset() < manifest.getLogStartOffset()
+                                ? trim(load, manifest.getLogStartOffset())
+                                : Bucket.done());
+            });
         });
+    }
+
+    /** K13: the records keep the ages that they had in the source. */
+    private static Arrivals arrivals(Manifest manifest) {
+        Arrivals all = Arrivals.NONE;
+        for (ObjectEntry entry : manifest.getEntriesList()) {
+            all = all.plus(new Arrivals.Span(entry.getEndOffset(), Manifests.newestMillis(entry), Arrivals.ANY_DELAY));
+        }
+        return all;
     }
 
     /** A trim stops at the high watermark, which a new leader may not have raised yet. */
@@ -149,10 +164,12 @@ final class CompactedLoader {
 
     private final class Position {
         private final Load load;
+        private final List<EpochEntry> epochs;
         private long endOffset;
 
-        Position(Load load, long endOffset) {
+        Position(Load load, Manifest manifest, long endOffset) {
             this.load = load;
+            this.epochs = Manifests.epochs(manifest);
             this.endOffset = endOffset;
         }
 
@@ -194,6 +211,15 @@ final class CompactedLoader {
             add.accept(copy);
             if (copy.batches().isEmpty()) {
                 return Bucket.done();
+            }
+            for (ByteBuffer batch : epochs.isEmpty() ? List.<ByteBuffer>of() : copy.batches()) { // O29
+                long offset = BatchHeader.baseOffset(batch, 0);
+                BatchHeader.assign(
+                        batch,
+                        0,
+                        offset,
+                        EpochEntry.epochAt(
+                                epochs, Math.max(offset, epochs.get(0).startOffset())));
             }
             return bucket.onLoop(port.append(load.log(), load.leaderEpoch(), copy.batches()))
                     .thenAccept(result -> {
