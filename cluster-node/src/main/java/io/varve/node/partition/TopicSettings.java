@@ -77,7 +77,8 @@ public record TopicSettings(UUID topicId, SortedMap<String, String> configs, Log
                         topic.isTieredSinceCreation(),
                         TieringConfigs.localRetentionBytes(topic),
                         TieringConfigs.localRetentionMillis(topic),
-                        TieringConfigs.isCopyDisabled(topic))
+                        TieringConfigs.isCopyDisabled(topic),
+                        topic.isRestoring())
                 : null;
     }
 

@@ -51,6 +51,12 @@ public final class TopicConfigCatalog {
     /** The value of {@link #UNCLEAN_RECOVERY} that elects the most complete log once the last known ELR has reported (P31). */
     public static final String BALANCED = "balanced";
 
+    /** The default of {@link #UNCLEAN_RECOVERY}. It is {@link #BALANCED}, but a flushed topic waits for every replica. */
+    public static final String CAUTIOUS = "cautious";
+
+    /** The value of {@link #UNCLEAN_RECOVERY} that leaves the election to an operator. */
+    public static final String MANUAL = "manual";
+
     /** The largest batch that any topic may allow: also the bound on a request's payload. */
     public static final int MAX_MESSAGE_BYTES_LIMIT = 64 * 1024 * 1024;
 
@@ -129,6 +135,7 @@ public final class TopicConfigCatalog {
                                 + " block consumers. Kafka has no such config."));
         add(levels, FeatureRange.SAFE_DEFAULTS, PartitionIncrease.KEY);
         add(levels, FeatureRange.SAFE_DEFAULTS, DeadLetterTopics.SOURCES);
+        add(levels, FeatureRange.SAFE_DEFAULTS, uncleanRecovery(CAUTIOUS, BALANCED, MANUAL));
         return Collections.unmodifiableNavigableMap(levels);
     }
 
@@ -179,13 +186,19 @@ public final class TopicConfigCatalog {
                         "The source of record timestamps. CreateTime keeps the timestamp that the producer set."
                                 + " LogAppendTime replaces it with the time at which the leader appended the batch."),
                 minInsyncReplicas(),
-                words(
-                        UNCLEAN_RECOVERY,
-                        List.of(BALANCED, "manual"),
-                        "How an unclean leader election is decided when no replica is known to have every"
-                                + " committed record. With 'balanced', the controller waits for the replicas that were last"
-                                + " in sync and elects the one with the most complete log. With 'manual', the partition"
-                                + " stays offline until an operator chooses a leader. Either election can lose committed records."));
+                uncleanRecovery(BALANCED, MANUAL));
+    }
+
+    private static TopicConfigKey uncleanRecovery(String... values) {
+        return words(
+                UNCLEAN_RECOVERY,
+                List.of(values),
+                "How an unclean leader election is decided when no replica is known to have every committed record."
+                        + " With 'cautious', the controller elects the most complete log once every replica has reported,"
+                        + " so a missing replica needs an operator. With 'balanced', it waits only for the replicas that"
+                        + " were last in sync, and another one that returns later is truncated. A topic with"
+                        + " durability=written treats 'cautious' as 'balanced'. With 'manual', the partition stays offline"
+                        + " until an operator chooses a leader. Each such election can lose committed records.");
     }
 
     private static List<TopicConfigKey> logKeys() {

@@ -382,6 +382,7 @@ public final class TierChecks implements UserLogs.Observer, UserLogs.Tiers {
         }
         past.undecided().stream()
                 .filter(batch -> !log.topic.mode().isMirror() || log.topic.isRestoring()) // O20
+                .filter(batch -> offset == backup.endOffset()) // O29: otherwise its marker is yet to be loaded.
                 .filter(batch -> batch.endOffset() > backup.startOffset() && isOutcomeChecked(log, batch))
                 .findFirst()
                 .ifPresent(batch ->
