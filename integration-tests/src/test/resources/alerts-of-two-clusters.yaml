@@ -132,15 +132,17 @@ tests:
   - name: the alerts of retention name the queue that holds records or has just lost some
     interval: 1m
     input_series:
-      - {series: 'varve_queue_held_records{LABEL="a", queue="forgotten", topic="t"}', values: 5x10}
-      - {series: 'varve_queue_lost_records{LABEL="a", queue="earlier", topic="t"}', values: 5x10}
-      - {series: 'varve_queue_lost_records{LABEL="b", queue="trimmed", topic="t"}', values: 0x5 7x5}
+      - {series: 'varve_queue_held_records{LABEL="a", queue="forgotten", topic="t"}', values: 5x90}
+      - {series: 'varve_queue_lost_records{LABEL="a", queue="earlier", topic="t"}', values: 5x90}
+      - {series: 'varve_queue_lost_records{LABEL="b", queue="trimmed", topic="t"}', values: 0x85 7x5}
+      - {series: 'varve_queue_lost_records{LABEL="b", queue="new", topic="t"}', values: _x85 3x5}
     promql_expr_test:
       - expr: count by (LABEL, queue) (ALERTS{alertname=~"VarveQueue(HoldsRetention|LostRecords)", alertstate="firing"})
-        eval_time: 10m
+        eval_time: 90m
         exp_samples:
           - {labels: '{LABEL="a", queue="forgotten"}', value: 1}
           - {labels: '{LABEL="b", queue="trimmed"}', value: 1}
+          - {labels: '{LABEL="b", queue="new"}', value: 1}
   - name: the MQTT alerts fire for lasting faults, but not for one failover or for what clients cause
     interval: 1m
     input_series:

@@ -11,6 +11,11 @@ public interface AppendGate {
     /** Returns how many milliseconds producers should pause because the disk is nearly full, or 0 if it is not. */
     int throttleMillis();
 
+    /** Returns whether throttling has begun or is about to. Partitions that a queue holds then refuse appends, so that it spares the others (Q32). */
+    default boolean isNearlyFull() {
+        return throttleMillis() > 0;
+    }
+
     /** Returns the message with which appends are rejected as DISK_FULL, or null while appends are accepted. */
     @Nullable
     String refusal();

@@ -93,6 +93,12 @@ public final class DiskWatch implements AppendGate {
         };
     }
 
+    @Override
+    public boolean isNearlyFull() {
+        long free = now.freeBytes;
+        return free >= 0 && free < config.softFreeBytes() + config.softFreeBytes() / 2;
+    }
+
     /** Returns the state that heartbeats report. */
     public DiskSpace space() {
         return switch (now.state) {

@@ -62,7 +62,7 @@ public record Upkeep(
             firstSegments.shrink(
                     partitions.all().stream().map(HostedPartition::log).toList());
         }
-        if (disk.throttleMillis() > 0 || replication.hasFullFollowers()) {
+        if (isFull || disk.isNearlyFull() || replication.hasFullFollowers()) {
             maintain();
         }
     }

@@ -35,6 +35,16 @@ class DiskWatchTest {
     }
 
     @Test
+    void shouldStopHeldPartitionsBeforeItThrottlesAnyProducer() {
+        disk.update(3000);
+        assertThat(disk.isNearlyFull()).isFalse();
+
+        disk.update(2999);
+        assertThat(disk.isNearlyFull()).isTrue();
+        assertThat(disk.throttleMillis()).isZero();
+    }
+
+    @Test
     void shouldNameTheNodeDirectoryAndFreeBytesInARefusal() {
         disk.update(799);
 

@@ -134,7 +134,7 @@ public final class HeldPartitions {
 
     /** Serves {@code DescribeQueueHolds}, with the current positions of the queues. */
     public CompletableFuture<DescribeQueueHoldsResponse> describe(DescribeQueueHoldsRequest request) {
-        var response = DescribeQueueHoldsResponse.newBuilder().setDiskNearlyFull(disk.throttleMillis() > 0);
+        var response = DescribeQueueHoldsResponse.newBuilder().setDiskNearlyFull(disk.isNearlyFull());
         List<Led> led = request.getOnlyDisk() ? List.of() : led(replicas.get());
         return led.isEmpty()
                 ? CompletableFuture.completedFuture(response.build())

@@ -81,6 +81,11 @@ final class RetentionWaits extends QueueInvariant {
         long finished = expiredOffset;
         for (QueueHistory history : truth.histories()) {
             QueueHistory.State state = history.state;
+            if (state != null
+                    && history.log.topicId().equals(id.topicId())
+                    && id.partition() >= state.head().getInitialPartitions()) {
+                finished = 0; // Q20: the queue would read this added partition, but no simulated worker does.
+            }
             if (state != null && history.log.equals(id)) {
                 check(history, state);
                 long first = firstUnfinished(state, 0);

@@ -6,12 +6,16 @@ import io.varve.group.GroupCoordinator;
 import io.varve.loop.Loop;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.replication.Partition;
+import io.varve.replication.RetentionHold;
+import io.varve.storage.LogId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The group coordinator of a simulated process, on a loop in virtual time. It passes the node's events on to the coordinators of transactions, queues and MQTT, and to the mirror links, if it has them. It also holds the node's tiered storage. */
@@ -88,6 +92,15 @@ final class NodeGroups {
 
     NodeQueues queues() {
         return Objects.requireNonNull(queues);
+    }
+
+    /** Runs a pass of retention, with the offsets that queues hold. */
+    void retain(Consumer<ToLongFunction<LogId>> pass) {
+        if (queues == null) {
+            pass.accept(id -> RetentionHold.NONE);
+        } else {
+            queues.retain(pass);
+        }
     }
 
     void isolated(boolean now) {

@@ -27,7 +27,6 @@ import io.varve.node.registration.BrokerSession;
 import io.varve.node.registration.ProducerIdBlocks;
 import io.varve.replication.LoopGroup;
 import io.varve.replication.Partition;
-import io.varve.replication.RetentionHold;
 import io.varve.replication.link.NodeIdentity;
 import io.varve.replication.link.ProtocolRange;
 import io.varve.replication.port.Resignation;
@@ -49,7 +48,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
-import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** One process of a simulated node, from its start to its end: everything that is forgotten with it. */
@@ -203,16 +201,11 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
 
     private void maintain() {
         Ages ages = loop.clock().ages();
-        Consumer<ToLongFunction<LogId>> pass = heldOffsets -> {
+        groups.retain(heldOffsets -> {
             if (isAlive() && directory.failure().isEmpty()) {
                 replicas.maintain(ages, heldOffsets, host.random());
             }
-        };
-        if (world.plan().shape().queues()) {
-            groups.queues().retain(pass);
-        } else {
-            pass.accept(id -> RetentionHold.NONE);
-        }
+        });
     }
 
     void every(long nanos, String label, Runnable task) {
