@@ -140,7 +140,11 @@ groups:
           summary: "topic {{ $labels.topic }} keeps {{ $value }} expired records for queue {{ $labels.queue }}"
           runbook: docs/runbooks/alerts.md#varvequeueholdsretention
       - alert: VarveQueueLostRecords
-        expr: max by (job, cluster, namespace, queue, topic) (delta(varve_queue_lost_records[1h])) > 0
+        # The series moves with the queue's coordinator. The last line stands for a queue that is younger than an hour.
+        expr: >-
+          max by (job, cluster, namespace, queue, topic) (varve_queue_lost_records)
+          > (max by (job, cluster, namespace, queue, topic) (max_over_time(varve_queue_lost_records[1h] offset 1h))
+          or 0 * max by (job, cluster, namespace, queue, topic) (varve_queue_lost_records))
         labels: {severity: ticket}
         annotations:
           summary: "unfinished jobs of queue {{ $labels.queue }} were deleted from topic {{ $labels.topic }}"
