@@ -54,6 +54,12 @@ groups:
         annotations:
           summary: "the storage directory of {{ $labels.instance }} is offline"
           runbook: docs/runbooks/alerts.md#varvediskoffline
+      - alert: VarveVoterCannotWrite
+        expr: varve_voter_unwritable == 1
+        labels: {severity: page}
+        annotations:
+          summary: "the voter of {{ $labels.instance }} has stopped, because it cannot write to its disk"
+          runbook: docs/runbooks/alerts.md#varvevotercannotwrite
       - alert: VarveDiskFull
         expr: varve_disk_full == 1
         labels: {severity: page}

@@ -99,9 +99,7 @@ public record ClusterSnapshot(
 
     /** Whether enough voters run that a new controller will soon correct the metadata. */
     private boolean isElecting() {
-        long able = voters.stream()
-                .filter(voter -> survey.isServing(voter) && !survey.hasLostDisk(voter))
-                .count();
+        long able = voters.stream().filter(survey::canVote).count();
         return able > voters.size() / 2 && survey.report(survey.self()).getMetadataAgeMs() < ELECTION_MILLIS;
     }
 

@@ -74,7 +74,7 @@ public final class StaleMetadata {
         }
         String voters = cluster.voters().stream()
                 .sorted()
-                .filter(voter -> !survey.isServing(voter) || survey.hasLostDisk(voter))
+                .filter(voter -> !survey.canVote(voter))
                 .map(voter -> "; voter " + voter + " " + state(survey, voter))
                 .collect(Collectors.joining());
         String consequence = cluster.reachesNoPeer() ? "" : ", and no leader can be elected";
@@ -106,6 +106,9 @@ public final class StaleMetadata {
         if (survey.hasLostDisk(voter)) {
             return "has lost its disk";
         }
+        if (survey.cannotWriteAsVoter(voter)) {
+            return "cannot write to its disk";
+        }
         return survey.reports().containsKey(voter)
                 ? "is starting"
                 : "does not answer (" + survey.error(voter).orElse(NodeSurvey.NO_RESPONSE) + ")";
@@ -123,6 +126,15 @@ public final class StaleMetadata {
             return "unless the lost disks can be restored: " + recovery;
         }
         int majority = majority(cluster);
+        List<Integer> unwritable =
+                intact.stream().filter(survey::cannotWriteAsVoter).toList();
+        if (!unwritable.isEmpty() && intact.size() - silent.size() - unwritable.size() < majority) {
+            return "free space on the disk of %s, or repair it: %d of the %d voters must be able to write (docs/runbooks/full-disk.md)"
+                    .formatted(
+                            WaitReasons.named(unwritable),
+                            majority,
+                            cluster.voters().size());
+        }
         if (intact.size() - silent.size() < majority) {
             boolean refused = silent.stream().allMatch(survey::isRefused);
             String network = "ask another node (--bootstrap), and restore the network to node " + survey.self()

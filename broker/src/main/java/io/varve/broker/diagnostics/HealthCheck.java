@@ -211,8 +211,9 @@ final class HealthCheck {
             return;
         }
         for (QuorumMember member : quorum.getMembersList()) {
-            boolean isReported =
-                    replicasOfFenced.containsKey(member.getNodeId()) || stalled.contains(member.getNodeId());
+            boolean isReported = replicasOfFenced.containsKey(member.getNodeId())
+                    || stalled.contains(member.getNodeId())
+                    || survey.cannotWriteAsVoter(member.getNodeId());
             if (member.getState() == QuorumMemberState.QUORUM_MEMBER_STATE_UNREACHABLE && !isReported) {
                 addProblem(
                         "VOTER_UNREACHABLE",

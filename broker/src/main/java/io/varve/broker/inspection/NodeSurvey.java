@@ -26,6 +26,9 @@ public record NodeSurvey(int self, Map<Integer, InspectDiskResponse> reports, Ma
     /** The reason with which a voter reports that it runs on an empty disk. */
     public static final String DISK_LOST = "DISK_LOST";
 
+    /** The reason with which a node reports that its voter has stopped until its disk takes writes again. */
+    public static final String VOTER_CANNOT_WRITE = "VOTER_CANNOT_WRITE";
+
     /** Returns an empty report for a node that did not answer. */
     public InspectDiskResponse report(int node) {
         return reports.getOrDefault(node, InspectDiskResponse.getDefaultInstance());
@@ -37,8 +40,21 @@ public record NodeSurvey(int self, Map<Integer, InspectDiskResponse> reports, Ma
     }
 
     public boolean hasLostDisk(int node) {
+        return hasProblem(node, DISK_LOST);
+    }
+
+    public boolean cannotWriteAsVoter(int node) {
+        return hasProblem(node, VOTER_CANNOT_WRITE);
+    }
+
+    /** Whether a node of the voter set is running with its vote. */
+    public boolean canVote(int node) {
+        return isServing(node) && !hasLostDisk(node) && !cannotWriteAsVoter(node);
+    }
+
+    private boolean hasProblem(int node, String reason) {
         return report(node).getProblemsList().stream()
-                .anyMatch(problem -> problem.getReason().equals(DISK_LOST));
+                .anyMatch(problem -> problem.getReason().equals(reason));
     }
 
     /** Whether the node's host answered that the node is not running. */

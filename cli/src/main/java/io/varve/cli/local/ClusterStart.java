@@ -5,6 +5,7 @@ import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Units;
+import io.varve.cli.WholeFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,7 +52,7 @@ final class ClusterStart {
             local.create(node.id());
             Path config = local.config(node.id());
             if (!Files.exists(config)) {
-                Files.writeString(
+                WholeFile.write(
                         config,
                         NodeFile.text(node, local.data(node.id()), state.voters(), createsTopics(), listeners())
                                 + NodeFile.consoleSettings(

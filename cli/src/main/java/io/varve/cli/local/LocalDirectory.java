@@ -4,6 +4,7 @@ package io.varve.cli.local;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
+import io.varve.cli.WholeFile;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -13,7 +14,6 @@ import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.List;
@@ -93,9 +93,9 @@ final class LocalDirectory {
 
     void save(LocalState state) {
         try {
-            Path temporary = root.resolve("local.json.tmp");
-            Files.write(temporary, JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(state));
-            Files.move(temporary, root.resolve("local.json"), StandardCopyOption.ATOMIC_MOVE);
+            WholeFile.write(
+                    root.resolve("local.json"),
+                    JSON.writerWithDefaultPrettyPrinter().writeValueAsString(state));
         } catch (IOException e) {
             throw failure("cannot write to " + root + ": " + reasonOf(e), "choose another directory with --dir");
         }

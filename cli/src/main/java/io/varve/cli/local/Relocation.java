@@ -3,6 +3,7 @@ package io.varve.cli.local;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
+import io.varve.cli.WholeFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -63,7 +64,7 @@ final class Relocation {
             Path config = local.config(node.id());
             if (Files.exists(config)) {
                 String text = Files.readString(config);
-                Files.writeString(
+                WholeFile.write(
                         config,
                         path.matcher(text).replaceAll(Matcher.quoteReplacement(NodeFile.escaped(local.root() + "/"))));
             }

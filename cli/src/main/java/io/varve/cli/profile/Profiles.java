@@ -7,6 +7,7 @@ import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.InputFile;
+import io.varve.cli.WholeFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -96,7 +97,8 @@ public final class Profiles {
     public void put(String name, Profile profile) throws IOException {
         Path file = file(name);
         Files.createDirectories(directory);
-        Files.write(file, new ObjectMapper().writerWithDefaultPrettyPrinter().writeValueAsBytes(profile));
+        WholeFile.write(
+                file, new ObjectMapper().writerWithDefaultPrettyPrinter().writeValueAsString(profile));
     }
 
     public void delete(String name) throws IOException {
@@ -120,7 +122,7 @@ public final class Profiles {
     }
 
     void use(String name) throws IOException {
-        Files.writeString(inUseFile(), name + "\n");
+        WholeFile.write(inUseFile(), name + "\n");
     }
 
     void useNone() throws IOException {

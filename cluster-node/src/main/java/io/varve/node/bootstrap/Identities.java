@@ -5,13 +5,17 @@ import io.varve.metadata.ratis.RaftDirectory;
 import io.varve.metadata.ratis.RaftFormat;
 import io.varve.metadata.ratis.RaftIdentity;
 import io.varve.metadata.ratis.RaftStartException;
+import io.varve.metadata.ratis.VoterId;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.NodeConfig;
+import io.varve.node.config.QuorumConfig;
+import io.varve.node.config.VoterAddress;
 import io.varve.proto.Uuids;
 import io.varve.storage.DirectoryIdentity;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /** Reads the identity of a directory, and checks that it belongs to the node and the cluster that it is used for. */
 public final class Identities {
@@ -55,6 +59,14 @@ public final class Identities {
                     "make sure that it is a directory and that this user can read it",
                     e);
         }
+    }
+
+    /** Returns whether the directory was formatted for the configured voters. */
+    static boolean hasVoters(RaftFormat format, QuorumConfig quorum) {
+        return format.voters().stream()
+                .map(VoterId::nodeId)
+                .collect(Collectors.toSet())
+                .equals(quorum.voters().stream().map(VoterAddress::nodeId).collect(Collectors.toSet()));
     }
 
     public static RaftIdentity raftIdentity(DirectoryIdentity identity) {

@@ -53,6 +53,7 @@ final class LocalVoter {
     private final NodeHealth health;
     private final KnownVoters known;
     private final BooleanSupplier stopWanted;
+    private boolean isServing;
     private long lastLogNanos = System.nanoTime();
     private @Nullable VoterStartResponder notes;
     private @Nullable RatisQuorum quorum;
@@ -82,9 +83,11 @@ final class LocalVoter {
     /**
      * Starts the voter. It blocks for as long as too few other voters are reachable.
      *
+     * @param isServing whether the node runs without this voter, so that the wait must not make it unready
      * @throws RaftStartException if it must not vote: NO_VOTE if it was removed from the quorum, DISK_LOST if it has lost its disk
      */
-    RatisQuorum start() throws StartFailure, InterruptedException, IOException {
+    RatisQuorum start(boolean isServing) throws StartFailure, InterruptedException, IOException {
+        this.isServing = isServing;
         RaftSettings.Tuning tuning =
                 RaftSettings.Tuning.DEFAULT.scaled(config.cluster().membership().timeoutFactor());
         RaftDirectory directory = RaftDirectory.open(
@@ -236,7 +239,11 @@ final class LocalVoter {
     private void waitingFor(List<VoterAddress> missing, RaftDirectory directory) {
         requireVote(directory); // The voters that could report its removal may all be gone.
         String message = "too few other voters have confirmed that this voter may start; waiting for " + names(missing);
-        health.report(COMPONENT, "WAITING_FOR_VOTERS", message);
+        if (isServing) {
+            health.warn(COMPONENT, "QUORUM_UNAVAILABLE", message);
+        } else {
+            health.report(COMPONENT, "WAITING_FOR_VOTERS", message);
+        }
         long now = System.nanoTime();
         if (now - lastLogNanos > LOG_INTERVAL_NANOS) {
             lastLogNanos = now;

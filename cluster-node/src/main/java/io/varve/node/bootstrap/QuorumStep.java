@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.broker.inspection.NodeSurvey;
 import io.varve.metadata.MetadataQuorum;
 import io.varve.metadata.QuorumListener;
 import io.varve.metadata.VoterSet;
@@ -8,14 +9,13 @@ import io.varve.metadata.machine.Generations;
 import io.varve.metadata.ratis.RaftDirectory;
 import io.varve.metadata.ratis.RaftFormat;
 import io.varve.metadata.ratis.RaftIdentity;
+import io.varve.metadata.ratis.RaftSpace;
 import io.varve.metadata.ratis.RaftStartException;
 import io.varve.metadata.ratis.RaftStartException.Kind;
 import io.varve.metadata.ratis.RaftVote;
 import io.varve.metadata.ratis.RatisQuorum;
-import io.varve.metadata.ratis.VoterId;
 import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.NodeConfig;
-import io.varve.node.config.QuorumConfig;
 import io.varve.node.config.VoterAddress;
 import io.varve.node.feature.NodeStep;
 import io.varve.node.health.NodeHealth;
@@ -52,6 +52,7 @@ final class QuorumStep implements NodeStep {
     private static final String VOTE = "vote";
     private static final Duration POLL = Duration.ofSeconds(3);
     private static final Duration END_POLL = Duration.ofMillis(50);
+    private static final Duration DISK_POLL = Duration.ofSeconds(1);
 
     private final NodeConfig config;
     private final AddressesStep addresses;
@@ -64,6 +65,7 @@ final class QuorumStep implements NodeStep {
     private final List<Listener> listeners = new ArrayList<>(); // guarded by this
     private @Nullable KnownVoters known;
     private @Nullable VoterDamage damage;
+    private @Nullable VoterDisk disk;
     private @Nullable VoterChanges changes;
     private @Nullable ExecutorService voterThread; // serializes all changes of this node's vote
     private @Nullable ExecutorService changeThread; // runs changes of the voter set while this node leads
@@ -122,6 +124,7 @@ final class QuorumStep implements NodeStep {
                         .filter(voter -> voter.peer().port() != 0)
                         .collect(Collectors.toMap(VoterAddress::nodeId, VoterAddress::peer, (a, b) -> a))));
         damage = new VoterDamage(path(), identity(), voters);
+        disk = new VoterDisk(path(), identity());
         try {
             damage().readCommonFiles();
             String clusterId = Uuids.toText(identity().clusterId());
@@ -142,7 +145,7 @@ final class QuorumStep implements NodeStep {
         } catch (RaftStartException e) {
             throw RaftFailures.toStartFailure(path(), e);
         } catch (IOException e) {
-            throw unusable(e);
+            throw RaftFailures.unusable(path(), e);
         }
     }
 
@@ -150,7 +153,15 @@ final class QuorumStep implements NodeStep {
     private void startVoter() throws StartFailure, InterruptedException, IOException {
         boolean waits = !joins();
         Future<?> begun = voterThread().submit(() -> {
-            begin();
+            try {
+                begin(false);
+            } catch (IOException | RaftStartException e) {
+                // A voter that has never run has nothing to serve, so its operator gets the error.
+                if (!RaftDirectory.hasStarted(path()) || !RaftSpace.isCauseOf(e) || !disk().tolerates(e)) {
+                    throw e;
+                }
+                runOnVoterThread(() -> restartWhen(() -> true));
+            }
             return null;
         });
         if (!waits) {
@@ -176,7 +187,7 @@ final class QuorumStep implements NodeStep {
         boolean voter = format.map(RaftFormat::votes).orElse(false);
         boolean forms =
                 voter && format.get().joinedAs().isEmpty() && !known().decided().isKnown();
-        if (forms && !sameNodes(format.get(), config.quorum())) {
+        if (forms && !Identities.hasVoters(format.get(), config.quorum())) {
             throw new StartFailure(
                     Reason.INVALID_CONFIG,
                     "node %d was formatted for the voters %s, but quorum.voters names %s"
@@ -188,13 +199,6 @@ final class QuorumStep implements NodeStep {
         return voter || (format.isEmpty() && config.quorum().isVoter(self));
     }
 
-    private static boolean sameNodes(RaftFormat format, QuorumConfig quorum) {
-        return format.voters().stream()
-                .map(VoterId::nodeId)
-                .collect(Collectors.toSet())
-                .equals(quorum.voters().stream().map(VoterAddress::nodeId).collect(Collectors.toSet()));
-    }
-
     /** Returns whether this voter is joining an existing quorum. Its vote counts only once its log lists it as a voter. */
     private boolean joins() throws StartFailure {
         return Identities.raftFormat(config).flatMap(RaftFormat::joinedAs).isPresent()
@@ -202,12 +206,12 @@ final class QuorumStep implements NodeStep {
     }
 
     /** Starts this node's voter, which may wait for other voters. If it turns out to have no vote, the node continues as an observer. */
-    private void begin() throws StartFailure, InterruptedException, IOException {
+    private void begin(boolean isServing) throws StartFailure, InterruptedException, IOException {
         boolean joins = joins();
         LocalVoter starting = new LocalVoter(config, addresses, threads, data, peers, health, known(), this::mustStop);
         own = starting;
         try {
-            RatisQuorum started = starting.start();
+            RatisQuorum started = starting.start(isServing);
             started.addListener(new Watch(started));
             if (!joins || started.voters().contains(started.name())) {
                 activate(started);
@@ -216,21 +220,14 @@ final class QuorumStep implements NodeStep {
             starting.stop();
             hasPolledVoters = false;
             own = null;
-            if (e instanceof RaftStartException refusal && (refusal.kind() == Kind.NO_VOTE || isEmptyDisk(refusal))) {
+            if (e instanceof RaftStartException refusal
+                    && (refusal.kind() == Kind.NO_VOTE || damage().isEmptyDisk(refusal))) {
                 LOG.warn("{}; the node continues as a non-voter ({})", e.getMessage(), refusal.hint());
                 RaftVote.giveUp(path(), identity());
             } else if (!damage().tolerates(e)) {
                 throw e;
             }
         }
-    }
-
-    /**
-     * Returns whether an empty disk has replaced the voter's. The new disk has promised nothing, so the node can run as an observer. The promises
-     * of the lost disk still count until an operator replaces or removes that voter.
-     */
-    private boolean isEmptyDisk(RaftStartException e) {
-        return e.kind() == Kind.DISK_LOST && !RaftDirectory.hasStarted(path());
     }
 
     private synchronized void activate(MetadataQuorum voter) {
@@ -274,7 +271,7 @@ final class QuorumStep implements NodeStep {
                 }
                 RaftVote.give(path(), identity(), voters);
             }
-            begin();
+            begin(true);
         }
         String name = Optional.ofNullable(own)
                 .flatMap(LocalVoter::quorum)
@@ -295,10 +292,13 @@ final class QuorumStep implements NodeStep {
         deactivate();
         leaving.stop();
         own = null;
+        // P50: the node may exit before Ratis has closed its connections, so a lost vote is given up without that wait.
+        restartWhen(why == Kind.NO_VOTE ? () -> true : voter::hasEnded);
+    }
+
+    private void restartWhen(BooleanSupplier isDirectoryFree) {
         try {
-            // P50: the node may exit before Ratis has closed its connections, so a lost vote is given up without that
-            // wait.
-            beginWhen(why == Kind.NO_VOTE ? () -> true : voter::hasEnded);
+            beginWhen(isDirectoryFree);
         } catch (StartFailure | IOException | RuntimeException e) {
             if (!mustStop()) {
                 onFatal.accept(e);
@@ -308,20 +308,21 @@ final class QuorumStep implements NodeStep {
         }
     }
 
-    /** Starts the next voter once the directory is free, and keeps trying while file descriptors are short. */
+    /** Starts the next voter once the directory is free, and keeps trying while file descriptors are short or the disk takes no writes. */
     private void beginWhen(BooleanSupplier isDirectoryFree) throws StartFailure, InterruptedException, IOException {
         do { // A node that is stopping must still give up a lost vote.
             try {
-                if (isDirectoryFree.getAsBoolean() && !DescriptorShortage.isPresent()) {
-                    begin();
+                if (isDirectoryFree.getAsBoolean() && !DescriptorShortage.isPresent() && disk().isWritable()) {
+                    begin(true);
                     return;
                 }
-                Thread.sleep(END_POLL.toMillis());
+                Thread.sleep((disk().problem() == null ? END_POLL : DISK_POLL).toMillis());
             } catch (IOException | RuntimeException e) {
-                if (!DescriptorShortage.isCauseOf(e)) {
+                if (DescriptorShortage.isCauseOf(e)) {
+                    DescriptorShortage.report(e);
+                } else if (!disk().tolerates(e)) {
                     throw e;
                 }
-                DescriptorShortage.report(e);
                 Optional.ofNullable(own).ifPresent(LocalVoter::stop);
                 own = null;
                 Thread.sleep(POLL.toMillis());
@@ -355,6 +356,12 @@ final class QuorumStep implements NodeStep {
             if (cause instanceof RaftStartException reported
                     && (reported.kind() == Kind.NO_VOTE || reported.kind() == Kind.TRANSIENT)) {
                 runOnVoterThread(() -> leave(voter, reported.kind()));
+            } else if (cause instanceof RaftStartException failed && failed.kind() == Kind.UNWRITABLE) {
+                runOnVoterThread(() -> {
+                    disk().tolerates(failed);
+                    reportVote();
+                    leave(voter, Kind.UNWRITABLE);
+                });
             } else {
                 onFatal.accept(cause);
             }
@@ -373,17 +380,19 @@ final class QuorumStep implements NodeStep {
             }
             hasPolledVoters = true;
         });
+        reportVote();
+    }
+
+    private void reportVote() {
         int self = config.identity().id();
         String damaged = damage().problem();
+        String unwritable = disk().problem();
         if (damaged != null) {
-            health.warn(VOTE, "DISK_LOST", damaged);
+            health.warn(VOTE, NodeSurvey.DISK_LOST, damaged);
+        } else if (unwritable != null && known().nodes().contains(self)) {
+            health.warn(VOTE, NodeSurvey.VOTER_CANNOT_WRITE, unwritable);
         } else if (hasPolledVoters && own == null && known().decided().on(self).isPresent()) {
-            health.warn(
-                    VOTE,
-                    "DISK_LOST",
-                    "the node has lost the disk that it had as a voter of the metadata quorum; if that disk is"
-                            + " gone permanently, run varve quorum replace "
-                            + self + "; if a majority of the voters lost their disks, see docs/operations/recovery.md");
+            health.warn(VOTE, NodeSurvey.DISK_LOST, damage().lostDisk());
         } else {
             health.clear(VOTE);
         }
@@ -424,14 +433,6 @@ final class QuorumStep implements NodeStep {
         return stopping || stopWanted.getAsBoolean();
     }
 
-    private StartFailure unusable(IOException e) {
-        return new StartFailure(
-                Reason.DIRECTORY_UNUSABLE,
-                "cannot use the raft directory %s: %s".formatted(path(), e.getMessage()),
-                "make sure that it is a directory and that this user can write to it",
-                e);
-    }
-
     private Path path() {
         return config.storage().raftDirectory();
     }
@@ -446,6 +447,10 @@ final class QuorumStep implements NodeStep {
 
     private VoterDamage damage() {
         return Objects.requireNonNull(damage);
+    }
+
+    private VoterDisk disk() {
+        return Objects.requireNonNull(disk);
     }
 
     KnownVoters known() {

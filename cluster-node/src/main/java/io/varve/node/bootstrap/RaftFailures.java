@@ -3,6 +3,7 @@ package io.varve.node.bootstrap;
 
 import io.varve.metadata.ratis.RaftStartException;
 import io.varve.node.bootstrap.StartFailure.Reason;
+import java.io.IOException;
 import java.nio.file.Path;
 
 /** Translates a voter's {@link RaftStartException} into a {@link StartFailure}. */
@@ -21,9 +22,17 @@ public final class RaftFailures {
             case NO_VOTE, TRANSIENT -> Reason.QUORUM_UNAVAILABLE;
             case DISK_FULL -> Reason.DISK_FULL;
             case ADDRESS -> Reason.ADDRESS_IN_USE;
-            case OTHER -> Reason.DIRECTORY_UNUSABLE;
+            case UNWRITABLE, OTHER -> Reason.DIRECTORY_UNUSABLE;
         };
         String hint = e.hint().isEmpty() ? "the raft directory is " + directory : e.hint();
         return new StartFailure(reason, String.valueOf(e.getMessage()), hint, e);
+    }
+
+    static StartFailure unusable(Path directory, IOException e) {
+        return new StartFailure(
+                Reason.DIRECTORY_UNUSABLE,
+                "cannot use the raft directory %s: %s".formatted(directory, e.getMessage()),
+                "make sure that it is a directory and that this user can write to it",
+                e);
     }
 }

@@ -65,6 +65,21 @@ final class VoterDamage {
         return problem;
     }
 
+    /**
+     * Returns whether an empty disk has replaced the voter's. The new disk has promised nothing, so the node can run as an observer. The promises
+     * of the lost disk still count until an operator replaces or removes that voter.
+     */
+    boolean isEmptyDisk(RaftStartException e) {
+        return e.kind() == RaftStartException.Kind.DISK_LOST && !RaftDirectory.hasStarted(directory);
+    }
+
+    /** Describes a voter that runs on such a disk. */
+    String lostDisk() {
+        return "the node has lost the disk that it had as a voter of the metadata quorum; if that disk is"
+                + " gone permanently, run varve quorum replace " + identity.nodeId()
+                + "; if a majority of the voters lost their disks, see docs/operations/recovery.md";
+    }
+
     /** Gives up the damaged vote, if there is one, so that the node can get a new one. */
     void setAside() throws IOException {
         if (problem != null) {

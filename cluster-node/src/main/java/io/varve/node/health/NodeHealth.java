@@ -74,7 +74,7 @@ public final class NodeHealth {
         return List.copyOf(warnings.values());
     }
 
-    private boolean hasWarning(String reason) {
+    public boolean hasWarning(String reason) {
         return warnings.values().stream().anyMatch(warning -> warning.reason().equals(reason));
     }
 

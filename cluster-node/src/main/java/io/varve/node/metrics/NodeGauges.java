@@ -4,7 +4,9 @@ package io.varve.node.metrics;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.varve.broker.inspection.NodeSurvey;
 import io.varve.node.clock.ClusterClock;
+import io.varve.node.health.NodeHealth;
 import io.varve.node.logging.NodeLogging;
 import io.varve.node.partition.MetadataFollower;
 import io.varve.node.upkeep.Compactor;
@@ -29,6 +31,13 @@ public final class NodeGauges {
 
     public NodeGauges(MeterRegistry registry) {
         this.registry = registry;
+    }
+
+    public void bindVoter(NodeHealth health) {
+        gauge(
+                "varve.voter.unwritable",
+                "1 while this node's voter is stopped because it cannot write to its disk, otherwise 0.",
+                () -> health.hasWarning(NodeSurvey.VOTER_CANNOT_WRITE) ? 1 : 0);
     }
 
     /** @param directory any directory on the watched disk */

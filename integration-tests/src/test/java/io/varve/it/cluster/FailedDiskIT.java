@@ -70,9 +70,9 @@ class FailedDiskIT {
         }
     }
 
-    /** With the metadata log on the same disk the voter cannot go on, and the process says why it ends. */
+    /** With the metadata log on the same disk the voter stops too, and health names both faults. */
     @Test
-    void shouldEndTheNodeWhenItsMetadataLogIsOnTheDiskThatFailed() throws IOException {
+    void shouldStopTheVoterWhenItsMetadataLogIsOnTheDiskThatFailed() throws IOException {
         try (ClusterOnDisks home = start(UnaryOperator.identity())) {
             LoadedCluster cluster = home.cluster();
             int victim = cluster.leaderThatIsNotController();
@@ -81,13 +81,19 @@ class FailedDiskIT {
             home.disks().of(victim).fail();
             cluster.awaitTakeover(affected, failed);
 
-            // something for the metadata log to keep; asked of the node that ends, it may not be answered
+            // something for the metadata log to keep
             cluster.client()
                     .admin()
                     .createTopic(io.varve.client.NewTopic.of("another", 1, 2))
                     .handle((created, failure) -> failure == null)
                     .join();
-            assertThat(cluster.nodes().awaitEnd(victim)).isEqualTo(1);
+            assertThat(cluster.view()
+                            .awaitProblem("VOTER_CANNOT_WRITE", "broker=" + victim)
+                            .message())
+                    .containsAnyOf("Read-only file system", "Input/output error");
+            assertThat(cluster.nodes().get(victim, "/health/live").statusCode()).isEqualTo(503);
+
+            cluster.nodes().kill(victim);
             repairAndComeBack(home, victim);
         }
     }

@@ -45,8 +45,4 @@ final class AppliedMark {
             noted = index;
         }
     }
-
-    void rewrite() throws IOException {
-        RaftFiles.write(group, NAME, Map.of(INDEX, Long.toString(noted)));
-    }
 }

@@ -6,6 +6,7 @@ import io.varve.metadata.VoterSet;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.machine.Applied;
 import io.varve.storage.file.DescriptorShortage;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -74,13 +75,10 @@ final class Listeners {
         dispatch(QuorumListener::onNotLeader);
     }
 
-    /** Reports the first fatal failure. Listeners receive no events after it. */
+    /** Reports the first fatal failure, of which an {@link IOException} is a failed write. Listeners receive no events after it. */
     synchronized void fatal(Throwable failure) {
         if (fatalCause == null && !closed) {
-            // Ratis does not always pass on the cause.
-            boolean isShortage = !(failure instanceof RaftStartException)
-                    && (DescriptorShortage.isCauseOf(failure) || DescriptorShortage.isPresent());
-            Throwable cause = isShortage ? RaftStartException.noDescriptors(failure) : failure;
+            Throwable cause = classify(failure);
             if (cause instanceof RaftStartException known && known.kind() == RaftStartException.Kind.NO_VOTE) {
                 LOG.info("{}: {}", known.getMessage(), known.hint()); // The removal was intended.
             } else if (cause instanceof RaftStartException known && known.kind() == RaftStartException.Kind.TRANSIENT) {
@@ -93,6 +91,21 @@ final class Listeners {
             dispatch(l -> l.onFatal(cause));
             fatalCause = cause;
         }
+    }
+
+    private static Throwable classify(Throwable failure) {
+        if (failure instanceof RaftStartException) {
+            return failure;
+        }
+        // Ratis does not always pass on the cause.
+        if (DescriptorShortage.isCauseOf(failure) || DescriptorShortage.isPresent()) {
+            return RaftStartException.noDescriptors(failure);
+        }
+        return failure instanceof IOException ? RaftStartException.unwritable(failure) : failure;
+    }
+
+    synchronized boolean hasFailed() {
+        return fatalCause != null;
     }
 
     /** Stops all notifications. */

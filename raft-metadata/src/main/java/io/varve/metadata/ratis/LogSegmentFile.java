@@ -2,6 +2,7 @@
 package io.varve.metadata.ratis;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -61,9 +62,16 @@ record LogSegmentFile(Path file, long first, long last) {
         Files.delete(file);
     }
 
-    /** Flushes the file, whose contents a killed process may have left only in the page cache. */
+    /**
+     * Flushes the file, whose contents a killed process may have left only in the page cache. An open segment is written again first, because
+     * Linux marks pages as clean when their flush fails.
+     */
     void force() throws IOException {
         try (var channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+            ByteBuffer bytes = ByteBuffer.wrap(isOpen() ? Files.readAllBytes(file) : new byte[0]);
+            while (bytes.hasRemaining()) {
+                channel.write(bytes);
+            }
             channel.force(true);
         }
     }

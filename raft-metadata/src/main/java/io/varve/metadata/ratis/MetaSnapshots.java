@@ -11,9 +11,11 @@ import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import org.apache.ratis.io.MD5Hash;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
 import org.apache.ratis.statemachine.impl.SingleFileSnapshotInfo;
+import org.apache.ratis.util.AtomicFileOutputStream;
 import org.apache.ratis.util.FileUtils;
 import org.apache.ratis.util.MD5FileUtil;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class MetaSnapshots extends SimpleStateMachineStorage {
     private static final String RECEIVED = "received";
-    private static final String RECEIVING = "receiving";
+    static final String RECEIVING = "receiving";
 
     private final Path snapshots;
     private volatile @Nullable SingleFileSnapshotInfo latest;
@@ -63,6 +65,15 @@ final class MetaSnapshots extends SimpleStateMachineStorage {
         return snapshots.resolveSibling(RECEIVING).toFile();
     }
 
+    /** Durably writes a snapshot and its checksum, without which it is invalid. Ratis may purge the log afterwards. */
+    static MD5Hash write(File file, byte[] bytes) throws IOException {
+        var md5 = MD5Hash.newInstance(MD5FileUtil.newMD5().digest(bytes));
+        AtomicFileOutputStream.replace(file, bytes);
+        MD5FileUtil.saveMD5File(file, md5);
+        RaftFiles.forceDirectory(file.toPath().resolveSibling(""));
+        return md5;
+    }
+
     /** Durably moves a received and verified snapshot into the snapshot directory. */
     void keepReceived() throws IOException {
         var found = newestReceived();
@@ -74,7 +85,7 @@ final class MetaSnapshots extends SimpleStateMachineStorage {
             channel.force(true);
         }
         for (var one : List.of(file, md5(file))) { // A snapshot is invalid without its checksum.
-            Files.move(one, snapshots.resolve(one.getFileName()), StandardCopyOption.REPLACE_EXISTING);
+            Files.move(one, snapshots.resolve(one.getFileName()), StandardCopyOption.ATOMIC_MOVE);
         }
         RaftFiles.forceDirectory(snapshots);
     }

@@ -25,12 +25,12 @@ import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.statemachine.impl.SingleFileSnapshotInfo;
-import org.apache.ratis.util.AtomicFileOutputStream;
 import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.MD5FileUtil;
 import org.jspecify.annotations.Nullable;
@@ -159,12 +159,15 @@ final class MetaStateMachine extends BaseStateMachine {
                 new ReplyMessage(new ApplyReply(context.index(), context.term(), applied.result())));
     }
 
-    /** Runs on the updater thread, so the image matches the last applied index. */
+    /** Runs on the updater thread, so the image matches the last applied index. The log still has whatever a failed snapshot would hold. */
     @Override
-    public long takeSnapshot() throws IOException {
+    public long takeSnapshot() {
         applying = Thread.currentThread();
         try {
             return writeSnapshot();
+        } catch (IOException e) { // Ratis would let the request for the snapshot time out.
+            LOG.warn("could not write a metadata snapshot: {}", e.toString());
+            return RaftLog.INVALID_LOG_INDEX;
         } finally {
             applying = null;
         }
@@ -178,12 +181,7 @@ final class MetaStateMachine extends BaseStateMachine {
         var image = listeners.image();
         var file = storage.getSnapshotFile(last.getTerm(), last.getIndex());
         byte[] bytes = SnapshotCodec.encode(image);
-        try (var out = new AtomicFileOutputStream(file)) {
-            out.write(bytes, 0, bytes.length);
-        }
-        var md5 = MD5FileUtil.computeAndSaveMd5ForFile(file);
-        // Ratis purges the log up to this index, so the snapshot's directory entries must be durable first.
-        RaftFiles.forceDirectory(directory.snapshots());
+        var md5 = MetaSnapshots.write(file, bytes);
         storage.updateLatestSnapshot(
                 new SingleFileSnapshotInfo(new FileInfo(file.toPath(), md5), last.getTerm(), last.getIndex()));
         snapshotImageIndex = image.index();
@@ -215,16 +213,6 @@ final class MetaStateMachine extends BaseStateMachine {
             appliedMark.note(getLastAppliedTermIndex().getIndex());
         } catch (IOException e) {
             LOG.warn("could not store the applied index of the metadata log: {}", e.toString());
-        }
-    }
-
-    /** Returns whether the disk takes a small file, by storing the applied index again. Only the caller of {@link #noteApplied} may call it. */
-    boolean canWrite() {
-        try {
-            appliedMark.rewrite();
-            return true;
-        } catch (IOException e) {
-            return false;
         }
     }
 
@@ -285,7 +273,7 @@ final class MetaStateMachine extends BaseStateMachine {
         listeners.notLeader();
     }
 
-    /** The log never recovers, even if space comes back: only a new process can. */
+    /** The log never recovers, even if space comes back: only a new voter can. */
     @Override
     public void notifyLogFailed(Throwable cause, LogEntryProto failedEntry) {
         listeners.fatal(cause);

@@ -96,7 +96,7 @@ public final class RaftCheck {
         } else if (opened.isEstablished() || Files.exists(opened.current().resolve(TermFile.NAME))) {
             step(opened.current(), () -> checkLog(opened));
             step(opened.current().resolve(TermFile.NAME), () -> checkTerm(opened));
-            step(opened.current().resolve(RaftRebuild.CONFIGURATION), () -> requireConfiguration(opened));
+            step(opened.current().resolve(RaftRebuild.CONFIGURATION), () -> checkConfiguration(opened));
         }
     }
 
@@ -122,6 +122,9 @@ public final class RaftCheck {
     }
 
     private void checkTerm(RaftDirectory opened) throws IOException {
+        if (reportsEmptied(opened.current().resolve(TermFile.NAME))) {
+            return;
+        }
         TermFile file = new TermFile(opened.current());
         long term = requireTerm(opened, file);
         if (term < file.marked()) {
@@ -130,9 +133,49 @@ public final class RaftCheck {
         }
     }
 
-    /** Checks the files that Ratis keeps without a checksum, and restores a term that was lowered. */
+    private void checkConfiguration(RaftDirectory opened) throws IOException {
+        if (!reportsEmptied(opened.current().resolve(RaftRebuild.CONFIGURATION))) {
+            requireConfiguration(opened);
+        }
+    }
+
+    private boolean reportsEmptied(Path file) throws IOException {
+        boolean emptied = isEmptied(file);
+        if (emptied) {
+            report(file, Severity.REBUILT, "a failed write has left it empty", REPAIRED);
+        }
+        return emptied;
+    }
+
+    /** Releases up to 0.6.0 left Ratis' small files like this on a full disk. */
+    private static boolean isEmptied(Path file) throws IOException {
+        return Files.exists(file) && Files.size(file) == 0;
+    }
+
+    /** Returns the term of the last entry in the log, or 0. */
+    private static long logTerm(RaftDirectory opened) throws IOException {
+        long term = 0;
+        for (LogSegmentFile segment : LogSegmentFile.in(opened.current())) {
+            for (LogEntryProto entry : SegmentScan.entries(segment, RatisProperties.MAX_ENTRY_BYTES)) {
+                term = entry.getTerm();
+            }
+        }
+        return term;
+    }
+
+    /** Checks the files that Ratis keeps without a checksum. It restores those that were emptied, and a term that was lowered. */
     static void beforeStart(RaftDirectory opened) throws IOException {
         TermFile file = new TermFile(opened.current());
+        if (isEmptied(opened.current().resolve(TermFile.NAME))) {
+            file.replaceEmptied(logTerm(opened), opened.voterName());
+        }
+        // A configuration that is newer than the stored voters is still in the log.
+        Path configuration = opened.current().resolve(RaftRebuild.CONFIGURATION);
+        if (isEmptied(configuration) && opened.voters().isKnown()) {
+            new RaftRebuild(opened).writeVoters(opened.voters());
+        } else if (isEmptied(configuration)) {
+            Files.delete(configuration);
+        }
         requireTerm(opened, file);
         requireConfiguration(opened);
         file.raiseTo(file.marked(), opened.voterName());

@@ -6,7 +6,6 @@ import io.varve.metadata.VoterSet;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.ratis.RaftStartException.Kind;
 import io.varve.proto.Uuids;
-import io.varve.record.Sizes;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -23,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
+import org.apache.ratis.util.AtomicFileOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -153,14 +153,7 @@ public final class RaftDirectory implements Closeable {
                     "the Raft log of node " + identity.nodeId() + " is missing from " + directory,
                     RaftFiles.DAMAGE_HINT);
         }
-        long free = RaftFiles.freeBytes(directory);
-        if (free < freeSpaceMinBytes) {
-            throw new RaftStartException(
-                    Kind.DISK_FULL,
-                    "the disk of the Raft directory " + directory + " has " + Sizes.of(free, freeSpaceMinBytes)
-                            + " free, but " + Sizes.of(freeSpaceMinBytes, free) + " are needed",
-                    "free up space on that disk");
-        }
+        RaftSpace.require(directory, freeSpaceMinBytes);
         var lock = lock(directory);
         try {
             return underLock(directory, present.get(), lock);
@@ -222,6 +215,9 @@ public final class RaftDirectory implements Closeable {
             }
         } catch (OverlappingFileLockException e) {
             // This process holds the lock, which is reported below.
+        } catch (IOException e) {
+            channel.close();
+            throw e;
         }
         var holder = Files.readString(file).strip();
         channel.close();
@@ -466,6 +462,9 @@ public final class RaftDirectory implements Closeable {
     @Override
     public void close() throws IOException {
         if (lock != null) {
+            if (lock.isOpen()) {
+                AtomicFileOutputStream.unwatch(current());
+            }
             lock.close();
         }
     }

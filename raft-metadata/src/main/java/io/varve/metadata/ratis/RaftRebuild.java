@@ -9,7 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
-import org.apache.ratis.util.MD5FileUtil;
 
 /**
  * Rebuilds the Raft directory of a voter that has lost state, so that it has everything up to one entry and has voted in that entry's term. An
@@ -68,13 +67,11 @@ final class RaftRebuild {
 
     private void writeSnapshot(MetadataImage image) throws IOException {
         var name = SimpleStateMachineStorage.getSnapshotFileName(image.term(), image.index());
-        RaftFiles.replace(directory.snapshots(), name, SnapshotCodec.encode(image));
-        MD5FileUtil.computeAndSaveMd5ForFile(directory.snapshots().resolve(name).toFile());
-        RaftFiles.forceDirectory(directory.snapshots());
+        MetaSnapshots.write(directory.snapshots().resolve(name).toFile(), SnapshotCodec.encode(image));
     }
 
     /** Replaces the stored configuration, because outdated voters could elect a second leader. */
-    private void writeVoters(VoterSet voters) throws IOException {
+    void writeVoters(VoterSet voters) throws IOException {
         if (voters.isKnown()) {
             RaftFiles.replace(directory.current(), CONFIGURATION, VoterPeers.entry(voters));
             directory.noteVoters(voters);

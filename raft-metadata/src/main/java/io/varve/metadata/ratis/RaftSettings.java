@@ -57,7 +57,7 @@ public record RaftSettings(
             long freeSpaceMinBytes) {
 
         public static final Tuning DEFAULT =
-                new Tuning(Duration.ofMillis(300), Duration.ofMillis(600), Duration.ofMinutes(10), 20_000, 256L << 20);
+                new Tuning(Duration.ofMillis(300), Duration.ofMillis(600), Duration.ofMinutes(10), 20_000, 16L << 20);
 
         /** An election also follows the crash of a leader, which needs no long timeout to be certain. */
         private static final int FACTOR_MAX = 10;

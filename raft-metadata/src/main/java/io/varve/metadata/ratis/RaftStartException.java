@@ -29,6 +29,8 @@ public final class RaftStartException extends RuntimeException {
         NO_VOTE,
         /** Too little free space. */
         DISK_FULL,
+        /** A write of the running voter has failed. A new voter can start in the same process, once the directory takes writes again. */
+        UNWRITABLE,
         /** The address is in use or is not local. */
         ADDRESS,
         /** A lack of file descriptors, or a similar failure that leaves the directory intact. A new voter can start in the same process. */
@@ -54,6 +56,14 @@ public final class RaftStartException extends RuntimeException {
                 Kind.TRANSIENT,
                 "no file descriptor was free for the metadata quorum",
                 DescriptorShares.ofThisProcess().advice(),
+                cause);
+    }
+
+    static RaftStartException unwritable(Throwable cause) {
+        return new RaftStartException(
+                Kind.UNWRITABLE,
+                "a write to its Raft directory has failed: " + RaftSpace.rootMessage(cause),
+                "free up space on that disk, or repair it",
                 cause);
     }
 

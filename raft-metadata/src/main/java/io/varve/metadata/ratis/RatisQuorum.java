@@ -341,7 +341,7 @@ public final class RatisQuorum implements MetadataQuorum {
         connections.close();
         stateMachine.expectClose();
         try {
-            if (withSnapshot && isSnapshotDue()) {
+            if (withSnapshot && !listeners.hasFailed() && isSnapshotDue()) {
                 await(snapshot(), SNAPSHOT_MILLIS);
             }
             shutdown.run();
@@ -352,9 +352,8 @@ public final class RatisQuorum implements MetadataQuorum {
         listeners.close();
     }
 
-    /** Without a file descriptor, Ratis would log an error and let the request time out, which delays the voter's restart. */
     private boolean isSnapshotDue() {
-        return stateMachine.snapshotImageIndex() < image().index() && !DescriptorShortage.isPresent();
+        return stateMachine.snapshotImageIndex() < image().index();
     }
 
     /** A plain close of the leader would cost the others an election timeout. */
@@ -431,7 +430,7 @@ public final class RatisQuorum implements MetadataQuorum {
         @Override
         public void checkElection() {
             try {
-                if (election.check(!closed && division().getInfo().isCandidate()) && stateMachine.canWrite()) {
+                if (election.check(!closed && division().getInfo().isCandidate())) {
                     listeners.fatal(AbandonedElection.failure());
                 }
             } catch (IOException e) {

@@ -21,6 +21,7 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage.StartupOption;
+import org.apache.ratis.util.AtomicFileOutputStream;
 import org.apache.ratis.util.ExitUtils;
 
 /**
@@ -92,7 +93,9 @@ final class RatisStart {
         // Each voter has its own thread group, so that RatisShutdown does not interrupt another voter's threads.
         var name = directory.voterName();
         var threads = new ThreadGroup("raft-" + name);
-        var gate = new RequestGate(name);
+        var gate = new RequestGate(name, listeners::fatal);
+        listeners.add(gate);
+        AtomicFileOutputStream.watch(directory.current(), listeners::fatal);
         var parameters = DurableVotes.parameters(gate, stateMachine.logNames(), filter);
         var dialed = settings.tls().map(tls -> RatisTls.add(tls, parameters));
         var builder = RaftServer.newBuilder()

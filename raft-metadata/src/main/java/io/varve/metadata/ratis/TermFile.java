@@ -25,6 +25,9 @@ final class TermFile {
     private static final String TERM = "term=";
     private static final Pattern VALUES = Pattern.compile("term=\\d{1,18} votedFor=(\\d+_\\p{XDigit}{8})?");
 
+    /** More elections than a voter can have taken part in without storing a term: they take 300 ms each, so this is over three days of them. */
+    private static final long UNSTORED_TERMS_MAX = 1_000_000;
+
     private final Path current;
     private @Nullable Long marked;
 
@@ -90,7 +93,21 @@ final class TermFile {
         long stored = term().orElse(0);
         if (stored < term) {
             LOG.info("raising the term in {} from {} to {}", current.resolve(NAME), stored, term);
-            RaftFiles.replace(current, NAME, TERM + term + "\nvotedFor=" + voterName + "\n");
+            write(term, voterName);
         }
+    }
+
+    /**
+     * Replaces a file that a full disk has emptied. The lost term can exceed the mark and the log's, because a candidate's vote for itself changes
+     * neither. Skipping terms is always safe, so the voter continues in one that it cannot have reached.
+     */
+    void replaceEmptied(long logTerm, String voterName) throws IOException {
+        long term = Math.max(marked(), logTerm) + UNSTORED_TERMS_MAX;
+        LOG.warn("{} is empty after a failed write; this voter continues in term {}", current.resolve(NAME), term);
+        write(term, voterName);
+    }
+
+    private void write(long term, String voterName) throws IOException {
+        RaftFiles.replace(current, NAME, TERM + term + "\nvotedFor=" + voterName + "\n");
     }
 }

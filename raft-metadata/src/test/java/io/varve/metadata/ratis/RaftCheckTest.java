@@ -109,6 +109,35 @@ class RaftCheckTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {TermFile.NAME, RaftRebuild.CONFIGURATION})
+    void shouldStartWithAFileThatAFullDiskHasEmptied(String name) throws Exception {
+        Files.write(directory.resolve(CURRENT + name), new byte[0]);
+        assertThat(findings()).singleElement().extracting(Finding::severity).isEqualTo(Severity.REBUILT);
+
+        try (var voter = Voter.lead(directory)) {
+            assertThat(voter.quorum.image().topic("orders")).isPresent();
+        }
+
+        assertThat(findings()).isEmpty();
+    }
+
+    @Test
+    void shouldSkipEveryTermInWhichACandidateMayHaveVotedBeforeItsTermFileWasEmptied() throws IOException {
+        Path current = directory.resolve(CURRENT);
+        TermFile file = new TermFile(current);
+        file.raiseTo(5_000_000, Voter.IDENTITY.peerName());
+        new LogNames(current).force();
+        file.raiseTo(5_000_900, Voter.IDENTITY.peerName()); // Its own elections leave no mark.
+        Files.write(current.resolve(TermFile.NAME), new byte[0]);
+
+        try (var opened = RaftDirectory.open(directory, Voter.IDENTITY, 0)) {
+            RaftCheck.beforeStart(opened);
+        }
+
+        assertThat(file.term().orElseThrow()).isGreaterThan(5_000_900);
+    }
+
     @Test
     void shouldRefuseToStartWithoutTheTermFile() throws IOException {
         Files.delete(directory.resolve(CURRENT + TermFile.NAME));

@@ -4,6 +4,7 @@ package io.varve.metadata.ratis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.varve.metadata.QuorumListener;
 import io.varve.metadata.ratis.RaftStartException.Kind;
@@ -17,6 +18,7 @@ import java.util.List;
 import org.apache.ratis.server.RaftServerConfigKeys.Log;
 import org.apache.ratis.server.raftlog.segmented.LogSegment;
 import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
+import org.apache.ratis.util.AtomicFileOutputStream;
 import org.apache.ratis.util.SizeInBytes;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -42,16 +44,42 @@ class TransientFailuresTest {
     }
 
     @Test
-    void shouldAskForANewVoterOnlyAfterALackOfDescriptors() {
+    void shouldAskForANewVoterOnlyAfterALackOfDescriptorsOrAFailedWrite() {
         var shortage =
                 new IOException("Log already failed", new FileSystemException("log", null, "Too many open files"));
         var diskError = new IOException("Input/output error");
+        var bug = new IllegalStateException("an entry cannot be applied");
 
         assertThat(reported(shortage)).isInstanceOfSatisfying(RaftStartException.class, e -> {
             assertThat(e.kind()).isEqualTo(Kind.TRANSIENT);
             assertThat(e.hint()).containsPattern("raise the limit of \\d+ open files");
         });
-        assertThat(reported(diskError)).isSameAs(diskError);
+        assertThat(reported(diskError))
+                .isInstanceOfSatisfying(
+                        RaftStartException.class, e -> assertThat(e.kind()).isEqualTo(Kind.UNWRITABLE));
+        assertThat(reported(bug)).isSameAs(bug);
+    }
+
+    @Test
+    void shouldKeepAFileOfRatisWhoseReplacementFindsNoSpace() throws IOException {
+        Path full = Path.of("/dev/full");
+        assumeTrue(Files.exists(full), "skipped: /dev/full is missing");
+        Path file = Files.writeString(directory.resolve(TermFile.NAME), "term=3");
+        Files.createSymbolicLink(directory.resolve(TermFile.NAME + ".tmp"), full);
+        List<IOException> failures = new ArrayList<>();
+        AtomicFileOutputStream.watch(directory, failures::add);
+
+        assertThatThrownBy(() -> {
+                    try (var out = new AtomicFileOutputStream(file.toFile())) {
+                        out.write(1);
+                    }
+                })
+                .matches(RaftSpace::isCauseOf);
+
+        AtomicFileOutputStream.unwatch(directory);
+        assertThat(failures).hasSize(1);
+        assertThat(file).hasContent("term=3");
+        assertThat(directory).isDirectoryNotContaining("glob:**.tmp");
     }
 
     @Test
@@ -87,8 +115,8 @@ class TransientFailuresTest {
                 Voter failed = group.voter(id);
                 assertThat(failed.fatal
                                 .thenApply(cause -> ((RaftStartException) cause).kind())
-                                .getNow(Kind.TRANSIENT))
-                        .isEqualTo(Kind.TRANSIENT);
+                                .getNow(Kind.UNWRITABLE))
+                        .isEqualTo(Kind.UNWRITABLE);
                 group.kill(id);
                 await().until(failed.quorum::hasEnded);
                 Files.deleteIfExists(temporaryVoteFile(group, id));
