@@ -156,8 +156,10 @@ class FullVoterDisksIT {
         view.awaitHealthy();
     }
 
+    /** A node would give up its ballast file, and a program that keeps writing would take that space too. */
     private void fill(Collection<Integer> ids) throws IOException {
         for (int id : ids) {
+            Files.delete(disks.of(id).directory().resolve("data/.ballast"));
             disks.of(id).fillCompletely();
         }
     }

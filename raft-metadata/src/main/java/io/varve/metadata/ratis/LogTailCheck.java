@@ -70,7 +70,7 @@ final class LogTailCheck {
         }
         var snapshot = newestSnapshot();
         long snapshotIndex = snapshot.map(LogTailCheck::indexOf).orElse(NONE);
-        var segments = withoutPurged(LogSegmentFile.in(directory.current()), snapshotIndex);
+        var segments = withoutPurged(withoutPremature(LogSegmentFile.in(directory.current())), snapshotIndex);
         if (segments.isEmpty() && snapshotIndex == NONE && !directory.firstStart()) {
             throw damaged(directory.current() + " contains no log and no valid snapshot");
         }
@@ -111,6 +111,20 @@ final class LogTailCheck {
     /** Returns the last index known to be flushed. A voter that has applied a configuration has flushed at least entry 0. */
     private long applied() throws IOException {
         return Math.max(AppliedMark.read(directory.current().resolveSibling("")), directory.firstStart() ? NONE : 0);
+    }
+
+    /** Ratis ignores a failed truncation, and creates the next segment inside the old entries. It then stops before it writes to that segment. */
+    private List<LogSegmentFile> withoutPremature(List<LogSegmentFile> segments) throws IOException {
+        if (segments.size() < 2) {
+            return segments;
+        }
+        var last = segments.get(segments.size() - 1);
+        var before = segments.get(segments.size() - 2);
+        if (last.isOpen() && (before.isOpen() || before.last() >= last.first()) && SegmentScan.isBlank(last.file())) {
+            repairs.add(last::delete);
+            return segments.subList(0, segments.size() - 1);
+        }
+        return segments;
     }
 
     /** Completes an interrupted purge, which may have left any subset of its segments, and returns the remaining segments. */

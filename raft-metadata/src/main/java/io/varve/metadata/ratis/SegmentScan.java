@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
@@ -64,6 +65,12 @@ final class SegmentScan {
         var unused = new SegmentScan(Files.readAllBytes(segment.file()), segment.first(), maxEntryLength, entries::add);
         entries.removeIf(entry -> !segment.isOpen() && entry.getIndex() > segment.last());
         return entries;
+    }
+
+    /** Returns whether only zeros follow the place of the header. */
+    static boolean isBlank(Path file) throws IOException {
+        byte[] bytes = Files.readAllBytes(file);
+        return IntStream.range(HEADER.length, bytes.length).allMatch(i -> bytes[i] == 0);
     }
 
     private void run(Consumer<LogEntryProto> onEntry) {

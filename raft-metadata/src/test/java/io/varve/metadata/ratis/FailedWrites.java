@@ -62,6 +62,7 @@ final class FailedWrites {
     private int topics;
     private boolean lasts;
     private int nth;
+    private long termWithoutVictim;
 
     private FailedWrites(Path root) throws IOException {
         group = new VoterGroup(root, 3, TUNING);
@@ -74,7 +75,7 @@ final class FailedWrites {
     public static void main(String[] args) {
         try {
             new FailedWrites(Path.of(args[1])).sweep(Work.valueOf(args[0]));
-        } catch (Exception | AssertionError e) {
+        } catch (Throwable e) { // Ratis' threads would keep the process alive.
             e.printStackTrace();
             Runtime.getRuntime().halt(1);
         }
@@ -82,9 +83,12 @@ final class FailedWrites {
     }
 
     private void sweep(Work work) throws Exception {
-        group.start(VICTIM);
-        group.start(OTHER);
-        group.voter(group.leader()).populate("first");
+        group.startAll();
+        lead(OTHER);
+        group.voter(OTHER).populate("first");
+        group.awaitTopicEverywhere("first"); // Ratis does not count the vote of an empty log.
+        kill(SPARE);
+        termWithoutVictim = group.voter(OTHER).quorum.leader().term();
         for (boolean full : List.of(true, false)) {
             lasts = full;
             boolean fired = true;
@@ -122,8 +126,10 @@ final class FailedWrites {
                 startArmed();
             }
             case TRUNCATE -> {
-                kill(OTHER);
-                var unused = group.voter(VICTIM).quorum.submit(new byte[1]);
+                RatisQuorum follower = group.voter(OTHER).quorum;
+                group.kill(OTHER);
+                var unused = group.voter(VICTIM).quorum.submit(new byte[1]); // It is never committed.
+                await().atMost(VoterGroup.LIMIT).until(follower::hasEnded);
                 replaceVictimWhile(() -> true);
             }
             case INSTALL -> replaceVictimWhile(this::purge);
@@ -141,7 +147,9 @@ final class FailedWrites {
         lead(OTHER);
         work.call();
         kill(SPARE);
-        startArmed();
+        termWithoutVictim = group.voter(OTHER).quorum.leader().term();
+        group.start(VICTIM);
+        arm();
     }
 
     private boolean purge() throws Exception {
@@ -251,11 +259,12 @@ final class FailedWrites {
                                     directory, group.settings(VICTIM).identity())
                             .resolve("current");
                     assertThat(new TermFile(current).term().orElseThrow())
-                            .isGreaterThanOrEqualTo(other.self() ? other.term() : 0);
+                            .isGreaterThanOrEqualTo(
+                                    other.self() && other.term() > termWithoutVictim ? other.term() : 0);
                 });
     }
 
-    /** Does what a node does: it replaces a voter that has stopped. */
+    /** Does what a node does: it replaces a voter that has stopped. After a failed truncation, Ratis closes as if it had been removed. */
     private void recover() {
         await().atMost(VoterGroup.LIMIT.multipliedBy(2))
                 .pollDelay(Duration.ZERO)
@@ -265,7 +274,7 @@ final class FailedWrites {
                         assertThat(group.voter(VICTIM).fatal.join())
                                 .isInstanceOfSatisfying(
                                         RaftStartException.class,
-                                        e -> assertThat(e.kind()).as("%s", e).isEqualTo(Kind.UNWRITABLE));
+                                        e -> assertThat(e.kind()).as("%s", e).isIn(Kind.UNWRITABLE, Kind.NO_VOTE));
                         kill(VICTIM);
                     }
                     if (hasStopped()) {

@@ -139,6 +139,15 @@ class RaftCheckTest {
     }
 
     @Test
+    void shouldStartAfterRatisHasIgnoredAFailedTruncation() throws Exception {
+        Files.writeString(directory.resolve(CURRENT + "log_inprogress_2"), "RaftLog1");
+
+        try (var voter = Voter.lead(directory)) {
+            assertThat(voter.quorum.image().topic("orders")).isPresent();
+        }
+    }
+
+    @Test
     void shouldRefuseToStartWithoutTheTermFile() throws IOException {
         Files.delete(directory.resolve(CURRENT + TermFile.NAME));
 
