@@ -63,6 +63,8 @@ public final class NodeProblems {
     public static Optional<ClusterProblem> ofWarning(int nodeId, String reason, String message) {
         String nextStep = switch (reason) {
             case NodeSurvey.DISK_LOST -> "`varve quorum replace " + nodeId + "`";
+            case NodeSurvey.VOTER_CANNOT_WRITE ->
+                "free space on that disk, or repair it; the voter returns by itself (docs/runbooks/full-disk.md)";
             case "CERTIFICATE_PROBLEM", EXPIRING ->
                 "copy a new tls.crt and tls.key into the node's tls.directory, from your issuer or from `varve cert node "
                         + nodeId + " --names HOSTS`; if the CA expires, replace it (docs/security.md#replace-the-ca)";

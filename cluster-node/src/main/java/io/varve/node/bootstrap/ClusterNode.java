@@ -267,6 +267,7 @@ public final class ClusterNode implements AutoCloseable {
         gauges.bindCertificates(certificate::isExpiring, certificate::secondsLeft);
         gauges.bindDisk(disk, config.storage().directory());
         gauges.bindMetadata(partitions.partitions().follower());
+        gauges.bindVoter(health);
         gauges.bindChunks();
         gauges.bindFlushes(base.data().directory());
         PushMetrics.bind(metrics.registry(), base.threads().push());
