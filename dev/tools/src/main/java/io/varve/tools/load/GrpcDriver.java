@@ -7,7 +7,9 @@ import io.varve.client.Consumer;
 import io.varve.client.ConsumerBuilder;
 import io.varve.client.ConsumerRecord;
 import io.varve.client.Delivery;
+import io.varve.client.Isolation;
 import io.varve.client.NewQueue;
+import io.varve.client.OutOfRange;
 import io.varve.client.Producer;
 import io.varve.client.ProducerBuilder;
 import io.varve.client.ProducerRecord;
@@ -52,7 +54,10 @@ final class GrpcDriver implements Driver {
 
     @Override
     public Reader reader(String topic, int partitions, @Nullable String group) {
-        ConsumerBuilder<byte[], byte[]> builder = client.consumer().startFrom(Start.EARLIEST);
+        ConsumerBuilder<byte[], byte[]> builder = client.consumer()
+                .startFrom(Start.EARLIEST) // The settings are those of the Kafka driver.
+                .isolation(Isolation.READ_UNCOMMITTED)
+                .onOutOfRange(OutOfRange.NEAREST_AND_REPORT);
         if (group != null) {
             builder.group(group).autoCommit(true); // Kafka's consumer commits by default.
         }
