@@ -65,7 +65,11 @@ export const redrive = ({ queue }) => ({
     const content = [
       h("p", null, `${letters(redriven)} from ${deadLetterTopic} will be redriven.`),
       produced > 0 &&
-        h("p", null, `${letters(produced)} will be copied to ${request.toTopic || "the original topic, for all its readers"}.`),
+        h(
+          "p",
+          null,
+          `${letters(produced)} will be copied to ${request.toTopic || "the original topic, for all its readers"}.`,
+        ),
       gone > 0 &&
         warning(`${letters(gone)} without an original record will be skipped, unless you name a topic for copies.`),
       skipped > 0 &&

@@ -76,20 +76,30 @@ final class DeadLetterRetention {
             return CompletableFuture.completedFuture(null);
         }
         Caller node = Caller.cluster();
-        var beginning = QueueCluster.query(topic.name(), partition).setBeginning(true);
+        var query = QueueCluster.query(topic.name(), partition);
+        return cluster.findAll(
+                        node,
+                        List.of(
+                                query.setBeginning(true).build(),
+                                query.setTimestampMs(Math.max(0, beforeMillis)).build()))
+                .thenCompose(found -> found.get(0).getOffset() >= found.get(1).getOffset()
+                        ? CompletableFuture.completedFuture(null)
+                        : trimFrom(topic, partition, found.get(0).getOffset(), beforeMillis, heldOffset));
+    }
+
+    private CompletableFuture<Void> trimFrom(TopicImage topic, int partition, long start, long beforeMillis, long heldOffset) {
         var request = ReadRequest.newBuilder()
                 .setTopic(topic.name())
                 .setPartition(partition)
+                .setOffset(start)
                 .setMaxBytes(READ_BYTES);
-        ReadSession session = data.reads(node, (why, othersWait) -> {});
-        return cluster.findAll(node, List.of(beginning.build()))
-                .thenCompose(found ->
-                        session.read(request.setOffset(found.get(0).getOffset()).build()))
-                .orTimeout(node.timeLeft().toNanos(), TimeUnit.NANOSECONDS)
+        ReadSession session = data.reads(Caller.cluster(), (why, othersWait) -> {});
+        return session.read(request.build())
+                .orTimeout(Caller.DEFAULT_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
                 .whenComplete((read, failure) -> session.close())
                 .thenCompose(read -> handledEnd(topic, partition, read, beforeMillis))
                 .thenApply(end -> Math.min(end, heldOffset))
-                .thenCompose(end -> end <= request.getOffset()
+                .thenCompose(end -> end <= start
                         ? CompletableFuture.completedFuture(null)
                         : delete(topic, partition, end)
                                 .thenCompose(done -> trim(topic, partition, beforeMillis, heldOffset)));

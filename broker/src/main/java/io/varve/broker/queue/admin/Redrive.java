@@ -428,8 +428,7 @@ final class Redrive {
         long limitBytes = TopicConfigCatalog.number(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES);
         if (append.getSerializedSize() > limitBytes / 2 && !SchemaConfigs.validates(topic.configs())) {
             var copies = append.getRecordsList().stream().map(DeadLetter::of).toList();
-            ByteBuffer batch = DeadLetter.batchOf(copies, data.clock().currentTimeMillis(), limitBytes)
-                    .build();
+            ByteBuffer batch = DeadLetter.batchOf(copies, data.clock().currentTimeMillis(), limitBytes);
             if (batch.remaining() <= limitBytes) {
                 return DeadLetterAppends.send(data, topic.id(), append.getPartition(), batch);
             }

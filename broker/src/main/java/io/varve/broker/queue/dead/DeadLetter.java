@@ -13,6 +13,7 @@ import io.varve.queue.core.QueuePartition;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
+import io.varve.record.LargeRecords;
 import io.varve.record.RecordHeader;
 import io.varve.record.Sizes;
 import java.nio.ByteBuffer;
@@ -29,7 +30,9 @@ public record DeadLetter(@Nullable ByteBuffer key, @Nullable ByteBuffer value, L
 
     private static final int HEADER_OVERHEAD_BYTES = 10;
 
-    /** Compressing a record needs over three times its size, beside the node's other work. */
+    private static final int STREAMED_BYTES_MIN = 2 << 20;
+
+    /** Compressing a record in one piece needs over three times its size, beside the node's other work. */
     private static final int HEAP_PER_BYTE = 7;
 
     public static DeadLetter of(NewRecord copy) {
@@ -113,11 +116,19 @@ public record DeadLetter(@Nullable ByteBuffer key, @Nullable ByteBuffer value, L
     }
 
     /**
-     * Returns a builder with these records, which compresses them if they exceed the limit, as their producer may have.
+     * Returns a batch of these records, which is compressed if they exceed the limit, as their producer may have.
      *
      * @throws BrokerException if the heap is too small for the copies that this needs
      */
-    public static BatchBuilder batchOf(List<DeadLetter> letters, long nowMillis, long limitBytes) {
+    public static ByteBuffer batchOf(List<DeadLetter> letters, long nowMillis, long limitBytes) {
+        DeadLetter first = letters.get(0);
+        if (letters.size() == 1
+                && first.value != null
+                && first.value.remaining() > Math.max(limitBytes, STREAMED_BYTES_MIN)) {
+            ByteBuffer rest =
+                    batchOf(List.of(new DeadLetter(first.key, null, first.headers)), nowMillis, Long.MAX_VALUE);
+            return LargeRecords.withValue(rest, first.key == null ? -1 : first.key.remaining(), first.value);
+        }
         long bytes = BatchHeader.SIZE_BYTES
                 + letters.stream().mapToLong(DeadLetter::sizeBytes).sum();
         long maxBytes = Runtime.getRuntime().maxMemory() / HEAP_PER_BYTE;
@@ -135,7 +146,7 @@ public record DeadLetter(@Nullable ByteBuffer key, @Nullable ByteBuffer value, L
                 throw new IllegalStateException("a dead letter exceeds its bound of " + letter.sizeBytes() + " bytes");
             }
         }
-        return builder;
+        return builder.build();
     }
 
     /** Returns a size that the record does not exceed in a batch. */

@@ -231,9 +231,9 @@ public final class DeadLetterWriter {
         return limited(onCallThread(() -> {
                     requireRoom(before);
 
-                    ByteBuffer bytes = DeadLetter.batchOf(
-                                    letters, plane.clock().currentTimeMillis(), target.maxBatchBytes())
-                            .build(batch.getProducerId(), (short) 0, batch.getBaseSequence());
+                    ByteBuffer bytes =
+                            DeadLetter.batchOf(letters, plane.clock().currentTimeMillis(), target.maxBatchBytes());
+                    BatchHeader.setProducer(bytes, 0, batch.getProducerId(), (short) 0, batch.getBaseSequence());
                     return DeadLetterAppends.send(plane, target.topic().id(), batch.getPartition(), bytes);
                 }))
                 .whenComplete((response, failure) -> inFlightBytes.addAndGet(-size))

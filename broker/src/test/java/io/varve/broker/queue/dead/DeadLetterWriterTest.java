@@ -162,7 +162,7 @@ class DeadLetterWriterTest {
         new Random(1).nextBytes(noise);
         produce(NewRecord.newBuilder().setValueBytes(ByteString.copyFrom(noise)));
         var builder = new BatchBuilder(BatchCodec.GZIP, Integer.MAX_VALUE);
-        builder.tryAppend(1, null, new byte[3 * TestDataPlane.MAX_BATCH], List.of());
+        builder.tryAppend(1, new byte[200], new byte[3 * TestDataPlane.MAX_BATCH], List.of());
         ByteBuffer batch = builder.build();
         TestBatch.store(node, node.partition(1), Arrays.copyOf(batch.array(), batch.limit()));
 
