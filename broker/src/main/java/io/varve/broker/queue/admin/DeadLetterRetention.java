@@ -87,7 +87,8 @@ final class DeadLetterRetention {
                         : trimFrom(topic, partition, found.get(0).getOffset(), beforeMillis, heldOffset));
     }
 
-    private CompletableFuture<Void> trimFrom(TopicImage topic, int partition, long start, long beforeMillis, long heldOffset) {
+    private CompletableFuture<Void> trimFrom(
+            TopicImage topic, int partition, long start, long beforeMillis, long heldOffset) {
         var request = ReadRequest.newBuilder()
                 .setTopic(topic.name())
                 .setPartition(partition)
