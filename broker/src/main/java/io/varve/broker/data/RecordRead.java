@@ -222,6 +222,9 @@ final class RecordRead implements ReadHandle.Listener {
                     }
                     answer.addRecords(stored);
                     next = record.offset() + 1;
+                    if (taken > BYTES_MAX) { // The next batch would be decompressed in vain, and may be as large.
+                        return next;
+                    }
                 }
             } catch (InvalidBatchException e) {
                 if (answer.getRecordsCount() > 0) {

@@ -2,8 +2,10 @@
 package io.varve.broker.data;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.varve.proto.v1.StoredRecord;
 import io.varve.record.BatchCheck;
+import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
 import io.varve.record.LogRecord;
 import io.varve.record.RecordHeader;
@@ -29,7 +31,13 @@ public final class StoredRecords {
         }
         ByteBuffer value = record.value();
         if (value != null) {
-            stored.setValue(ByteString.copyFrom(value.duplicate()));
+            // Decompressed records have an array of their own, and a small heap has no room for a large value twice.
+            boolean isShared =
+                    value.remaining() > DECOMPRESSED_MAX / 4 && BatchHeader.codec(batches, at) != BatchCodec.NONE;
+            stored.setValue(
+                    isShared
+                            ? UnsafeByteOperations.unsafeWrap(value.duplicate())
+                            : ByteString.copyFrom(value.duplicate()));
         }
         for (RecordHeader header : record.headers()) {
             io.varve.proto.v1.RecordHeader.Builder copy =

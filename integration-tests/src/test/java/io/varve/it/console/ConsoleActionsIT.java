@@ -204,8 +204,10 @@ class ConsoleActionsIT {
             client.admin()
                     .deleteRecords(Map.of(TopicPartition.of("mails", 0), 1L))
                     .join();
-            browser.press("Redrive dead letters").type("\n").sees("1 dead letter from");
-            browser.type("mailers\n").sees("Redrove 1 dead letter. Skipped 1 dead letter without an original record.");
+            browser.press("Redrive dead letters")
+                    .type("\n")
+                    .sees("1 dead letter from", "1 dead letter will be copied to the original topic");
+            browser.type("mailers\n").sees("Redrove 2 dead letters.");
             worker.receive(1, WAIT).get(0).ack().join();
         }
         auditedOnce("Redrive", "group:mailers");
