@@ -119,7 +119,7 @@ class LiveConfigsTest {
 
     @Test
     void shouldApplyANewTimestampType() {
-        create("stamped", Map.of("retention.ms", "-1")); // Records from 1970 would expire.
+        create("stamped");
         for (int p = 0; p < PARTITIONS; p++) {
             assertThat(timestampOfNext("stamped", p)).isEqualTo(1000);
         }
@@ -134,7 +134,7 @@ class LiveConfigsTest {
 
     @Test
     void shouldRefuseTimestampsByNewBounds() {
-        create("dated", Map.of("retention.ms", "-1"));
+        create("dated");
         long ahead = System.currentTimeMillis() + Duration.ofMinutes(30).toMillis();
         for (int p = 0; p < PARTITIONS; p++) {
             assertThat(appendAt("dated", p, 1000)).isEqualTo("ok");
