@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
-import io.varve.record.BatchCheck;
 import io.varve.record.BatchHeader;
 import io.varve.record.BatchReader;
+import io.varve.record.BatchTimes;
 import io.varve.record.CodecMissingException;
 import io.varve.record.InvalidBatchException;
 import io.varve.record.LogRecord;
@@ -102,7 +102,7 @@ record RecordTimes(Partition partition, boolean skipsAborted, Executor codecs) {
         for (int at = 0; at < bytes.limit(); at += BatchHeader.sizeInBytes(bytes, at)) {
             try {
                 BatchReader records = BatchReader.inParts(
-                        bytes.slice(at, BatchHeader.sizeInBytes(bytes, at)), BatchCheck.READABLE_BYTES, offset);
+                        bytes.slice(at, BatchHeader.sizeInBytes(bytes, at)), BatchTimes.DECOMPRESSED_BYTES_MAX, offset);
                 boolean isAborted = VisibleBatches.isAborted(aborted, bytes, at);
                 while (!isAborted && records.hasNext()) {
                     LogRecord record = records.next();

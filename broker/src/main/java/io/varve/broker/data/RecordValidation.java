@@ -84,7 +84,7 @@ enum RecordValidation {
                     isTooLarge ? ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE : ErrorReason.ERROR_REASON_INVALID_RECORD,
                     "partition " + partition + ": the batch fails record.validation: " + e.detail(),
                     isTooLarge
-                            ? "send smaller batches, or smaller records"
+                            ? "send smaller batches and records; for one large record, raise max.message.bytes of the topic to its uncompressed size"
                             : "correct the producer, or upgrade its client library"));
         }
     }

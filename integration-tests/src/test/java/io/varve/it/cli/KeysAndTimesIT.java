@@ -18,13 +18,12 @@ import io.varve.proto.Ports;
 import io.varve.proto.v1.AppendRequest;
 import io.varve.proto.v1.AppendResponse;
 import io.varve.proto.v1.RecordServiceGrpc;
-import io.varve.record.BatchCheck;
+import io.varve.record.BatchTimes;
 import io.varve.record.Murmur2;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -218,15 +217,9 @@ class KeysAndTimesIT {
     }
 
     @Test
-    void shouldRefuseARecordThatExpandsBeyondWhatReadersHold() throws Exception {
+    void shouldRefuseWhatExpandsBeyondWhatReadersHold() throws Exception {
         NODE.create(NewTopic.of("expanding", 1));
-        // It compresses to less than max.message.bytes, but by less than 128 times.
-        byte[] value = new byte[70_000_000];
-        var random = new Random(1);
-        for (int at = 0; at < value.length; at += 400) {
-            value[at] = (byte) random.nextInt();
-        }
-        int readable = BatchCheck.READABLE_BYTES - 100;
+        int readable = BatchTimes.DECOMPRESSED_BYTES_MAX - 100;
         Map<String, Object> configs = Map.of(
                 "bootstrap.servers",
                 "127.0.0.1:" + KAFKA_PORT,
@@ -237,17 +230,25 @@ class KeysAndTimesIT {
                 "buffer.memory",
                 80_000_000);
         try (var producer = new KafkaProducer<>(configs, new ByteArraySerializer(), new ByteArraySerializer())) {
-            assertThatThrownBy(() -> producer.send(
-                                    new org.apache.kafka.clients.producer.ProducerRecord<>("expanding", value))
-                            .get())
-                    .hasCauseInstanceOf(RecordTooLargeException.class)
-                    .hasMessageContaining("64 MiB once decompressed");
-            producer.send(new org.apache.kafka.clients.producer.ProducerRecord<>(
-                            "expanding", Arrays.copyOf(value, readable)))
-                    .get();
+            for (int bytes : List.of(70_000_000, readable + 100)) {
+                assertThatThrownBy(() -> producer.send(expanding(bytes)).get())
+                        .hasCauseInstanceOf(RecordTooLargeException.class)
+                        .hasMessageContaining("once decompressed");
+            }
+            producer.send(expanding(readable)).get();
         }
 
         assertThat(lines("consume", "expanding", "-f", "%V\\n")).containsExactly("" + readable);
+    }
+
+    /** The record compresses to less than max.message.bytes, but by less than 128 times. */
+    private static org.apache.kafka.clients.producer.ProducerRecord<byte[], byte[]> expanding(int bytes) {
+        byte[] value = new byte[bytes];
+        Random random = new Random(1);
+        for (int at = 0; at < bytes; at += 400) {
+            value[at] = (byte) random.nextInt();
+        }
+        return new org.apache.kafka.clients.producer.ProducerRecord<>("expanding", value);
     }
 
     /** Writes one batch, and waits for its marker. */

@@ -16,7 +16,7 @@ public final class RecordCheck {
     private static final ArraySource OUTPUT = new ThreadArray();
     private static final int NULL_LENGTH = -1;
 
-    private record Blocks(BlockDecoder decoder, ByteSink sink, long expandedBytesMax) {}
+    private record Blocks(BlockDecoder decoder, ByteSink sink, int recordBytesMax, long expandedBytesMax) {}
 
     private final ByteBuffer batch;
     private final int count;
@@ -27,6 +27,7 @@ public final class RecordCheck {
     private int blockEnd;
     private long bytesBeforeBlock;
     private int index;
+    private int recordBytes;
     private long recordEnd;
 
     /** @param blocks null if the batch is not compressed */
@@ -45,7 +46,8 @@ public final class RecordCheck {
      * Checks the compression, every length, the offset deltas and the number of records.
      *
      * @param requiresKeys whether a record without a key is refused, as in a compacted topic
-     * @param memoryBytes limits the decompressed bytes that are held at a time: a block of lz4 or snappy, or the used window of zstd
+     * @param memoryBytes limits the decompressed bytes that are held at a time: a block of lz4 or snappy, or the used window of zstd. It also
+     *     limits one record, of which a reader makes several copies
      * @param expandedBytesMax limits the decompressed bytes in total, and so the time of the check
      * @return the newest timestamp of the records, or {@link BatchTimes#NO_TIMESTAMP}
      * @throws InvalidBatchException if the records are malformed, or TOO_LARGE if they exceed a limit
@@ -59,7 +61,8 @@ public final class RecordCheck {
             }
             ByteSink sink = new ByteSink(OUTPUT.take(ByteSink.BLOCK_BYTES), memoryBytes);
             try (BlockDecoder decoder = open(codec, batch, memoryBytes)) {
-                return new RecordCheck(batch, new Blocks(decoder, sink, expandedBytesMax)).records(requiresKeys);
+                return new RecordCheck(batch, new Blocks(decoder, sink, memoryBytes, expandedBytesMax))
+                        .records(requiresKeys);
             } finally {
                 OUTPUT.recycle(sink.array());
             }
@@ -108,8 +111,8 @@ public final class RecordCheck {
 
     /** Returns the record's timestamp delta. */
     private long nextRecord(boolean requiresKeys) throws IOException {
-        int length = varint();
-        recordEnd = bytesBeforeBlock + position + length;
+        recordBytes = varint();
+        recordEnd = bytesBeforeBlock + position + recordBytes;
         skip("its attributes", 1, 1);
         long timestampDelta = Varints.unzigzag(unsigned(Varints.LONG_BYTES_MAX));
         int offsetDelta = varint();
@@ -131,7 +134,7 @@ public final class RecordCheck {
             skip("a header's value", varint(), NULL_LENGTH);
         }
         if (remaining() != 0) {
-            throw bad("declares " + length + " bytes, but its fields have " + (length - remaining()));
+            throw bad("declares " + recordBytes + " bytes, but its fields have " + (recordBytes - remaining()));
         }
         return timestampDelta;
     }
@@ -183,6 +186,14 @@ public final class RecordCheck {
     private void requireBlock() throws IOException {
         if (!nextBlock()) {
             throw bad("is missing or truncated");
+        }
+        // A record that is too large spans blocks, so the others need no check.
+        int limit = Objects.requireNonNull(blocks).recordBytesMax();
+        if (recordBytes > limit - Varints.INT_BYTES_MAX) {
+            throw new InvalidBatchException(
+                    BatchCheck.Kind.TOO_LARGE,
+                    "record " + (index + 1) + " of " + count + " has " + Sizes.of(recordBytes, limit)
+                            + " once decompressed, but the limit is " + Sizes.of(limit, recordBytes));
         }
     }
 

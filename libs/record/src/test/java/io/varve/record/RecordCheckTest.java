@@ -89,8 +89,17 @@ class RecordCheckTest {
 
     @ParameterizedTest
     @EnumSource(names = {"GZIP", "SNAPPY", "LZ4", "ZSTD"})
-    void shouldStreamARecordThatExceedsItsMemoryAndStopAtTheTotalLimit(BatchCodec codec) {
+    void shouldRefuseARecordThatExceedsItsMemory(BatchCodec codec) {
         ByteBuffer plain = zeros(1, 4 * MIB);
+
+        assertThat(refusal(batch(plain, codec, compress(codec, body(plain))), 2 * MIB, 5 * MIB))
+                .startsWith("TOO_LARGE: record 1 of 1");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"GZIP", "SNAPPY", "LZ4", "ZSTD"})
+    void shouldStreamRecordsThatExceedItsMemoryAndStopAtTheTotalLimit(BatchCodec codec) {
+        ByteBuffer plain = zeros(4, MIB);
         ByteBuffer batch = batch(plain, codec, compress(codec, body(plain)));
 
         assertThat(refusal(batch, 2 * MIB, 5 * MIB)).isEmpty();
