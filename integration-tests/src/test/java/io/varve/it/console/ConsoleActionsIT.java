@@ -100,6 +100,19 @@ class ConsoleActionsIT {
     }
 
     @Test
+    void shouldAddPartitionsToACompactedTopicOnlyByForce() {
+        client.admin()
+                .createTopic(NewTopic.of("table", 1).config("cleanup.policy", "compact"))
+                .join();
+
+        open(1, "topic?topic=table").click("Add partitions").sees("Force, although");
+        browser.type("2\t\ttable\n").sees("is compacted");
+        browser.click("Force, although new values and tombstones then miss the old values")
+                .click("Add")
+                .sees("now has 2 partitions");
+    }
+
+    @Test
     void shouldProduceExactlyTheBytesThatWereEntered() throws IOException {
         topic("events");
         open(1, "topic?topic=events")

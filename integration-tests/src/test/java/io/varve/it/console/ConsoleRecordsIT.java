@@ -324,6 +324,8 @@ class ConsoleRecordsIT {
         try (var producer =
                 nodes.client().producer(Serde.string(), Serde.string()).build()) {
             producer.sendSync(ProducerRecord.<String, String>of("t", "grün").timestamp(now));
+            producer.sendSync(ProducerRecord.<String, String>of("t", "before the searched time")
+                    .timestamp(now - 7_200_000));
         }
         String line = """
                 {"topic":"t","partition":0,"offset":0,"timestampMs":%s,"key":null,"headers":[],"value":"grün"}
