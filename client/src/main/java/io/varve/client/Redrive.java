@@ -9,7 +9,8 @@ import java.util.Optional;
  *
  * @param since the time before which dead letters are skipped; they are kept, but later redrives do not return to them
  * @param fallbackTopic the topic that receives a copy of each dead letter whose original record is gone; if it is
- *     empty, a copy goes to the original's topic, unless that is compacted or the caller may not write to it
+ *     empty, a copy goes to the original's topic, unless another queue reads that, it is compacted, or the
+ *     caller may not write to it
  * @param isPreview if true, the dead letters are only counted
  */
 public record Redrive(String queue, Instant since, Optional<String> fallbackTopic, boolean isPreview) {

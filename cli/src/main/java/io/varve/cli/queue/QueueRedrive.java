@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
         description = {
             "Deliver the dead letters of a queue again.",
             "The original records become available again, with no failures and for this queue only. If an original"
-                    + " is gone, its copy is produced to the same topic, where every reader sees it. Without --execute, the"
+                    + " is gone, its copy is produced to the same topic, where consumer groups see it again. Without --execute, the"
                     + " command only counts them. The next redrive continues where this one ends. The exit code is 7 if it"
                     + " skipped dead letters that are unreadable or cannot be produced; they are kept."
         },
@@ -53,7 +53,7 @@ final class QueueRedrive extends ReportCommand {
             paramLabel = "TOPIC",
             description =
                     "If an original record is gone, produce its copy to this topic (default: the original's topic,"
-                            + " if the queue still reads it, it is not compacted, and you may write to it).")
+                            + " if only this queue reads it, it is not compacted, and you may write to it).")
     private String to = "";
 
     @Option(names = "--execute", description = "Redrive the dead letters (default: only count them).")
@@ -126,7 +126,7 @@ final class QueueRedrive extends ReportCommand {
             text.append((isDone ? "produced " : "would produce ") + deadLetters(total.getProduced())
                     + " without an original record to "
                     + (request.getToTopic().isEmpty()
-                            ? "the original topic, for all its readers"
+                            ? "the original topic, where consumer groups see it again"
                             : request.getToTopic())
                     + "\n");
         }

@@ -68,7 +68,7 @@ export const redrive = ({ queue }) => ({
         h(
           "p",
           null,
-          `${letters(produced)} will be copied to ${request.toTopic || "the original topic, for all its readers"}.`,
+          `${letters(produced)} will be copied to ${request.toTopic || "the original topic, also for its groups"}.`,
         ),
       gone > 0 &&
         warning(`${letters(gone)} without an original record will be skipped, unless you name a topic for copies.`),

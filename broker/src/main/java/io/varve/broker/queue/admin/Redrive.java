@@ -366,7 +366,10 @@ final class Redrive {
                     .filter(one -> gone.getOrDefault(one.original(), Set.of()).contains(one.originalOffset()))
                     .toList();
             response.setRedriven(letters.size() - orphans.size());
-            return produce(orphans);
+            return (orphans.isEmpty() || target != null
+                            ? CompletableFuture.completedFuture(Set.<String>of())
+                            : topicsOfOtherQueues())
+                    .thenCompose(shared -> produce(orphans, shared));
         });
     }
 
@@ -390,9 +393,21 @@ final class Redrive {
 
     // ---- originals that are gone
 
-    private CompletableFuture<Void> produce(List<StoredDeadLetter> orphans) {
+    private CompletableFuture<Set<String>> topicsOfOtherQueues() {
+        return new QueueDescriptions(cluster).list(node).thenApply(all -> {
+            if (all.getErrorsCount() > 0) {
+                throw new BrokerException(all.getErrors(0));
+            }
+            return all.getQueuesList().stream()
+                    .filter(one -> !one.getQueue().equals(request.getQueue()))
+                    .flatMap(one -> one.getTopicsList().stream())
+                    .collect(Collectors.toSet());
+        });
+    }
+
+    private CompletableFuture<Void> produce(List<StoredDeadLetter> orphans, Set<String> shared) {
         CompletableFuture<Void> appended = CompletableFuture.completedFuture(null);
-        for (var copies : byTarget(orphans).entrySet()) {
+        for (var copies : byTarget(orphans, shared).entrySet()) {
             TopicImage topic = cluster.topic(copies.getKey());
             response.setProduced(response.getProduced() + copies.getValue().size());
             for (AppendRequest append :
@@ -405,14 +420,15 @@ final class Redrive {
         return appended;
     }
 
-    /** A compacted topic gets a copy only on request, because it would replace a newer value of its key. */
-    private Map<String, List<NewRecord>> byTarget(List<StoredDeadLetter> orphans) {
+    /** Only on request does a copy go to a topic where other queues would repeat the job, or where it would replace a newer value of its key. */
+    private Map<String, List<NewRecord>> byTarget(List<StoredDeadLetter> orphans, Set<String> shared) {
         Map<String, List<NewRecord>> copies = new TreeMap<>();
         for (StoredDeadLetter letter : orphans) {
             Optional.ofNullable(target)
                     .or(() -> sources.stream()
-                            .filter(one ->
-                                    one.name().equals(letter.originalTopic()) && !TopicConfigCatalog.isCompacted(one))
+                            .filter(one -> one.name().equals(letter.originalTopic())
+                                    && !shared.contains(one.name())
+                                    && !TopicConfigCatalog.isCompacted(one))
                             .filter(one -> caller.sees(Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC, one.name()))
                             .findFirst())
                     .filter(topic -> letter.hasCopy())

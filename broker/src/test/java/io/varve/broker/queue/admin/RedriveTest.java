@@ -122,6 +122,18 @@ class RedriveTest {
     }
 
     @Test
+    void shouldNotMakeAnotherQueueRepeatAJob() {
+        fixture.admin
+                .createQueue(
+                        root(),
+                        creation().setQueue("others").setNoDeadLetterTopic(true).build())
+                .join();
+        fixture.trim(4);
+
+        assertThat(counts(redrive(request()))).containsExactly(0L, 0L, 4L, 0L, 0L);
+    }
+
+    @Test
     void shouldExpireOnlyWhatWasRedriven() {
         redrive(request().setMaxRecords(3));
 
