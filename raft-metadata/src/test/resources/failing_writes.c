@@ -35,7 +35,9 @@ static int fails(const char *call, const char *path) {
   }
   if (!control->fired) {
     // A timer writes the applied index, so counting that file would skip other changes.
-    if (strstr(path, "/applied") || __sync_sub_and_fetch(&control->countdown, 1) != 0) {
+    // A start flushes every closed segment, and each round adds some, so only the first one counts.
+    int is_later_segment = !strcmp(call, "fsync") && strstr(path, "/log_") && !strstr(path, "/log_0") && !strstr(path, "/log_in");
+    if (strstr(path, "/applied") || is_later_segment || __sync_sub_and_fetch(&control->countdown, 1) != 0) {
       return 0;
     }
     snprintf((char *)control->what, sizeof control->what, "%s %s", call, strrchr(path, '/') + 1);

@@ -3,6 +3,8 @@ package io.varve.metadata.ratis;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -19,6 +21,7 @@ final class RatisShutdown {
 
     private static final Logger LOG = LoggerFactory.getLogger(RatisShutdown.class);
     private static final String LOG_WRITER = "SegmentedRaftLogWorker";
+    static final String CACHE_EVICTOR = "cacheEviction";
     private static final int SPARE = 16;
     private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(5);
     /** The time that Ratis needs to signal its writer after the log has closed. An earlier interrupt would be logged as a problem. */
@@ -64,20 +67,30 @@ final class RatisShutdown {
 
     /** Interrupts the idle log writer. This is safe, because the log is closed and every acknowledged entry was flushed. */
     private void wakeLogWriter() {
-        var present = new Thread[threads.activeCount() + SPARE];
-        int count = threads.enumerate(present);
-        for (int i = 0; i < count; i++) {
-            boolean waits = present[i].getState() == Thread.State.TIMED_WAITING;
-            if (waits && present[i].getName().contains(LOG_WRITER)) {
-                present[i].interrupt();
+        for (Thread writer : named(LOG_WRITER)) {
+            if (writer.getState() == Thread.State.TIMED_WAITING) {
+                writer.interrupt();
             }
         }
     }
 
+    private List<Thread> named(String part) {
+        var present = new Thread[threads.activeCount() + SPARE];
+        return Arrays.stream(present, 0, threads.enumerate(present))
+                .filter(thread -> thread.getName().contains(part))
+                .toList();
+    }
+
     private void close() {
         try {
+            // Ratis joins this thread while it holds a lock that the thread may need. No new voter could start after
+            // that deadlock.
+            for (Thread evictor : named(CACHE_EVICTOR)) {
+                evictor.interrupt();
+                TimeUnit.NANOSECONDS.timedJoin(evictor, LIMIT_NANOS / 2);
+            }
             server.close();
-        } catch (IOException e) {
+        } catch (IOException | InterruptedException e) {
             LOG.warn("closing the Raft server failed", e);
         }
     }

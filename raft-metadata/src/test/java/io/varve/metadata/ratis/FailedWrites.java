@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Repeats one kind of work on real voters, and fails the first change of voter 1's directory, then the second, and so on: once with an I/O error,
@@ -122,10 +123,12 @@ final class FailedWrites {
                 attempt(() -> handOver(work == Work.VOTE ? OTHER : VICTIM));
             }
             case START -> {
+                attempt(() -> group.voter(VICTIM).quorum.snapshot()); // Otherwise each start replays more.
                 kill(VICTIM);
                 startArmed();
             }
             case TRUNCATE -> {
+                attempt(() -> group.voter(VICTIM).quorum.snapshot());
                 RatisQuorum follower = group.voter(OTHER).quorum;
                 group.kill(OTHER);
                 var unused = group.voter(VICTIM).quorum.submit(new byte[1]); // It is never committed.
@@ -228,7 +231,10 @@ final class FailedWrites {
     private void lead(int id) {
         await().atMost(VoterGroup.LIMIT).pollDelay(Duration.ZERO).until(() -> {
             if (group.leader() != id) {
-                handOver(id).exceptionally(refused -> null).join();
+                handOver(id)
+                        .orTimeout(5, TimeUnit.SECONDS)
+                        .exceptionally(refused -> null)
+                        .join();
             }
             return group.leader() == id;
         });

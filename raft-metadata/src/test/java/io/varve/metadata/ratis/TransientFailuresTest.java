@@ -83,6 +83,17 @@ class TransientFailuresTest {
     }
 
     @Test
+    @Tag("slow")
+    void shouldFindTheThreadThatCanDeadlockTheCloseOfRatis() throws Exception {
+        try (var voter = Voter.lead(directory)) {
+            assertThat(Thread.getAllStackTraces().keySet())
+                    .filteredOn(thread -> thread.getName().contains(RatisShutdown.CACHE_EVICTOR))
+                    .map(thread -> thread.getThreadGroup().getName())
+                    .contains("raft-" + voter.quorum.name());
+        }
+    }
+
+    @Test
     void shouldNotLetRatisTakeASegmentThatItCannotOpenForAnEmptyOne() throws IOException {
         var policy = Log.corruptionPolicy(RatisProperties.of(Voter.settings(directory, Voter.IDENTITY, 1), true));
         var unopenable = Files.createFile(directory.resolve("log_0-5"));
