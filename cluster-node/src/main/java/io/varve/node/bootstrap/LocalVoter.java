@@ -239,9 +239,7 @@ final class LocalVoter {
     private void waitingFor(List<VoterAddress> missing, RaftDirectory directory) {
         requireVote(directory); // The voters that could report its removal may all be gone.
         String message = "too few other voters have confirmed that this voter may start; waiting for " + names(missing);
-        if (isServing) {
-            health.warn(COMPONENT, "QUORUM_UNAVAILABLE", message);
-        } else {
+        if (!isServing) {
             health.report(COMPONENT, "WAITING_FOR_VOTERS", message);
         }
         long now = System.nanoTime();

@@ -277,6 +277,7 @@ final class MetaStateMachine extends BaseStateMachine {
     @Override
     public void notifyLogFailed(Throwable cause, LogEntryProto failedEntry) {
         listeners.fatal(cause);
+        RatisShutdown.stopCacheEvictor(Thread.currentThread().getThreadGroup()); // A leader closes its log next.
     }
 
     @Override

@@ -360,7 +360,7 @@ public final class RatisQuorum implements MetadataQuorum {
     private void transferLeadership() {
         try {
             var division = server.getDivision(group);
-            if (!division.getInfo().isLeader()) {
+            if (!division.getInfo().isLeader() || listeners.hasFailed()) { // Ratis closes a log that has failed.
                 return;
             }
             long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TRANSFER_MILLIS);

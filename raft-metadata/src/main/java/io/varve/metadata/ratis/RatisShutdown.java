@@ -67,30 +67,37 @@ final class RatisShutdown {
 
     /** Interrupts the idle log writer. This is safe, because the log is closed and every acknowledged entry was flushed. */
     private void wakeLogWriter() {
-        for (Thread writer : named(LOG_WRITER)) {
+        for (Thread writer : named(threads, LOG_WRITER)) {
             if (writer.getState() == Thread.State.TIMED_WAITING) {
                 writer.interrupt();
             }
         }
     }
 
-    private List<Thread> named(String part) {
+    private static List<Thread> named(ThreadGroup threads, String part) {
         var present = new Thread[threads.activeCount() + SPARE];
         return Arrays.stream(present, 0, threads.enumerate(present))
                 .filter(thread -> thread.getName().contains(part))
                 .toList();
     }
 
-    private void close() {
+    /** Must precede the closing of the log, in which Ratis joins this thread under a lock that it may need. No new voter could start after that. */
+    static void stopCacheEvictor(ThreadGroup threads) {
         try {
-            // Ratis joins this thread while it holds a lock that the thread may need. No new voter could start after
-            // that deadlock.
-            for (Thread evictor : named(CACHE_EVICTOR)) {
+            for (Thread evictor : named(threads, CACHE_EVICTOR)) {
                 evictor.interrupt();
                 TimeUnit.NANOSECONDS.timedJoin(evictor, LIMIT_NANOS / 2);
             }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void close() {
+        try {
+            stopCacheEvictor(threads);
             server.close();
-        } catch (IOException | InterruptedException e) {
+        } catch (IOException e) {
             LOG.warn("closing the Raft server failed", e);
         }
     }

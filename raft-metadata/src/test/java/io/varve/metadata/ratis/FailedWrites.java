@@ -22,6 +22,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
 
 /**
  * Repeats one kind of work on real voters, and fails the first change of voter 1's directory, then the second, and so on: once with an I/O error,
@@ -74,6 +75,7 @@ final class FailedWrites {
     }
 
     public static void main(String[] args) {
+        Awaitility.doNotCatchUncaughtExceptionsByDefault(); // A leader's threads trip over the log that it has closed.
         try {
             new FailedWrites(Path.of(args[1])).sweep(Work.valueOf(args[0]));
         } catch (Throwable e) { // Ratis' threads would keep the process alive.
@@ -242,7 +244,11 @@ final class FailedWrites {
 
     private void kill(int id) {
         RatisQuorum quorum = group.voter(id).quorum;
-        group.kill(id);
+        if (group.voter(id).fatal.isDone()) {
+            group.stop(id); // As its node does.
+        } else {
+            group.kill(id);
+        }
         await().atMost(VoterGroup.LIMIT).until(quorum::hasEnded);
     }
 
