@@ -115,12 +115,10 @@ class FullVoterDisksIT {
         fill(nodes.ids());
 
         // The open segment of the metadata log has room for about 860 changes.
-        await().atMost(LIMIT).until(() -> !changeConfig(50));
+        await().atMost(LIMIT.multipliedBy(2))
+                .until(() -> !changeConfig(50) && stoppedVoters().size() >= 2);
 
-        await().atMost(LIMIT).untilAsserted(() -> {
-            assertThat(nodes.ids()).allMatch(nodes::isAlive, "is running");
-            assertThat(stoppedVoters()).hasSizeGreaterThanOrEqualTo(2);
-        });
+        assertThat(nodes.ids()).allMatch(nodes::isAlive, "is running");
         int first = stoppedVoters().get(0);
         assertThat(view.awaitProblem(CANNOT_WRITE, "broker=" + first).message())
                 .contains("node " + first, disks.of(first).directory().toString());

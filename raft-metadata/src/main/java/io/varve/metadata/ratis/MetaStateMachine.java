@@ -51,6 +51,7 @@ final class MetaStateMachine extends BaseStateMachine {
     private final MetaSnapshots storage;
     private final LogNames logNames;
     private final AppliedMark appliedMark;
+    private boolean isMarkFailing; // Only the watchdog uses it.
     // Only the updater thread uses this, except while it is paused for a snapshot installation.
     private volatile long configurationTerm;
     // Volatile: written by the updater thread, read by the one that decides about snapshots.
@@ -211,8 +212,12 @@ final class MetaStateMachine extends BaseStateMachine {
     void noteApplied() {
         try {
             appliedMark.note(getLastAppliedTermIndex().getIndex());
+            isMarkFailing = false;
         } catch (IOException e) {
-            LOG.warn("could not store the applied index of the metadata log: {}", e.toString());
+            if (!isMarkFailing) {
+                LOG.warn("could not store the applied index of the metadata log: {}", e.toString());
+            }
+            isMarkFailing = true;
         }
     }
 
