@@ -50,10 +50,10 @@ class MirrorIT {
 
         MIRROR.crash();
         source.ok("produce", "orders", "after the crash");
-        String records = source.text("consume", "orders", "-f", "%o %d %k %v\n");
+        String records = source.text("consume", "orders", "--isolation", "read_uncommitted", "-f", "%o %d %k %v\n");
         await().atMost(TIMEOUT)
                 .until(
-                        () -> mirror.run("consume", "orders", "-f", "%o %d %k %v\n")
+                        () -> mirror.run("consume", "orders", "--isolation", "read_uncommitted", "-f", "%o %d %k %v\n")
                                 .text(),
                         records::equals);
         mirror.ok("mirror", "verify", "old", "--full");
