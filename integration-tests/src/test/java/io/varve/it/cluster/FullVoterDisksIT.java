@@ -93,11 +93,8 @@ class FullVoterDisksIT {
         fill(others);
 
         nodes.stop(controller);
-        for (int id : others) {
-            await().atMost(LIMIT)
-                    .until(() -> nodes.errorLines().stream().anyMatch(line -> line.startsWith("node " + id + ":")));
-            assertThat(termFile(id)).content().contains("term=");
-        }
+        // Once one of them has stopped, the other finds no majority for an election, and need not write.
+        await().atMost(LIMIT).until(() -> nodes.errorLines().stream().anyMatch(line -> line.contains("No space left")));
 
         for (int id : others) {
             nodes.kill(id);
