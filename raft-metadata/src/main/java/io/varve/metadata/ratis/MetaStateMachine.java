@@ -51,6 +51,7 @@ final class MetaStateMachine extends BaseStateMachine {
     private final MetaSnapshots storage;
     private final LogNames logNames;
     private final AppliedMark appliedMark;
+    private volatile boolean hasTruncated; // volatile: set by an append, read by the watchdog
     private boolean isMarkFailing; // Only the watchdog uses it.
     // Only the updater thread uses this, except while it is paused for a snapshot installation.
     private volatile long configurationTerm;
@@ -202,6 +203,19 @@ final class MetaStateMachine extends BaseStateMachine {
         } catch (IOException e) {
             return CompletableFuture.failedFuture(e);
         }
+    }
+
+    @Override
+    public CompletableFuture<Void> truncate(long index) {
+        hasTruncated = true;
+        return CompletableFuture.completedFuture(null);
+    }
+
+    /** Explains a division that has closed itself. Ratis ignores a failed truncation, and closes at the next entry without giving a cause. */
+    Exception unexplainedStop() {
+        return hasTruncated
+                ? new IOException("the Raft division has stopped after truncating its log")
+                : new IllegalStateException("the Raft division has stopped");
     }
 
     LogNames logNames() {

@@ -418,8 +418,7 @@ public final class RatisQuorum implements MetadataQuorum {
         @Override
         public void died() {
             boolean votes = !voters().isKnown() || voters().contains(name()) || !directory.isEstablished();
-            listeners.fatal(
-                    votes ? new IllegalStateException("the Raft division has stopped") : MetaStateMachine.noVote());
+            listeners.fatal(votes ? stateMachine.unexplainedStop() : MetaStateMachine.noVote());
         }
 
         @Override

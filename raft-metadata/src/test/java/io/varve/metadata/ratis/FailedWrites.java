@@ -276,7 +276,7 @@ final class FailedWrites {
                 });
     }
 
-    /** Does what a node does: it replaces a voter that has stopped. After a failed truncation, Ratis closes as if it had been removed. */
+    /** Does what a node does: it replaces a voter that has stopped. */
     private void recover() {
         await().atMost(VoterGroup.LIMIT.multipliedBy(2))
                 .pollDelay(Duration.ZERO)
@@ -286,7 +286,7 @@ final class FailedWrites {
                         assertThat(group.voter(VICTIM).fatal.join())
                                 .isInstanceOfSatisfying(
                                         RaftStartException.class,
-                                        e -> assertThat(e.kind()).as("%s", e).isIn(Kind.UNWRITABLE, Kind.NO_VOTE));
+                                        e -> assertThat(e.kind()).as("%s", e).isEqualTo(Kind.UNWRITABLE));
                         kill(VICTIM);
                     }
                     if (hasStopped()) {
