@@ -14,16 +14,18 @@ final class Case {
 
     final String name;
     private final HostProcess host;
+    private final Map<String, String> clusterConfigs;
     private final AtomicReference<String> reasonToSkip = new AtomicReference<>();
     private volatile @Nullable ExternalCluster cluster; // volatile: as above
 
-    private Case(HostProcess host, String name) {
+    private Case(HostProcess host, String name, Map<String, String> clusterConfigs) {
+        this.clusterConfigs = clusterConfigs;
         this.host = host;
         this.name = name;
     }
 
-    static void begin(HostProcess host, String name) {
-        current = new Case(host, name);
+    static void begin(HostProcess host, String name, Map<String, String> clusterConfigs) {
+        current = new Case(host, name, clusterConfigs);
     }
 
     static Case current() {
@@ -58,6 +60,7 @@ final class Case {
         cluster = new ExternalCluster(
                 host,
                 name,
+                clusterConfigs,
                 brokers.stream()
                         .map(settings -> BrokerSettings.select(name, settings))
                         .toList());

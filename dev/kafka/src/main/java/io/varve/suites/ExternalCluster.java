@@ -49,7 +49,8 @@ final class ExternalCluster {
     private final Set<String> shareGroups = ConcurrentHashMap.newKeySet();
 
     /** Returns when every broker knows all others. The settings are those of {@link BrokerSettings#select}. */
-    ExternalCluster(HostProcess host, String test, List<Map<String, String>> brokers) {
+    ExternalCluster(
+            HostProcess host, String test, Map<String, String> clusterConfigs, List<Map<String, String>> brokers) {
         this.host = host;
         List<String> command = new ArrayList<>(List.of("create", test));
         for (Map<String, String> settings : brokers) {
@@ -62,9 +63,9 @@ final class ExternalCluster {
         shareGroupConfigs = host.isVarve ? BrokerSettings.ofShareGroup(brokers.get(0)) : Map.of();
         awaitBrokers();
         if (host.isVarve) {
-            configure(
-                    new ConfigResource(ConfigResource.Type.BROKER, ""),
-                    BrokerSettings.ofCluster(brokers.get(0), ports.size()));
+            Map<String, String> configs = BrokerSettings.ofCluster(brokers.get(0), ports.size());
+            configs.putAll(clusterConfigs);
+            configure(new ConfigResource(ConfigResource.Type.BROKER, ""), configs);
         }
     }
 

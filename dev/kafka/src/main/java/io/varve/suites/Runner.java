@@ -2,12 +2,14 @@
 package io.varve.suites;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.toMap;
 
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -22,7 +24,7 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
 /**
- * Runs the test methods that its input names, one {@code CLASS#METHOD} in each line. For each case of a method, it prints the case's number, then
+ * Runs the test methods that its input names, one {@code CLASS#METHOD} in each line, followed by the cluster configs that Varve needs for it. For each case of a method, it prints the case's number, then
  * {@code passed}, {@code failed} or {@code skipped}, and the cause, separated by tabs. A line with {@code done} and its thread count follows.
  */
 final class Runner implements TestExecutionListener {
@@ -33,6 +35,7 @@ final class Runner implements TestExecutionListener {
     private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1);
     private @Nullable ScheduledFuture<?> timeout;
     private String method = "";
+    private Map<String, String> clusterConfigs = Map.of();
     private int cases;
 
     private Runner(HostProcess host, PrintStream verdicts) {
@@ -52,15 +55,17 @@ final class Runner implements TestExecutionListener {
         Launcher launcher = LauncherFactory.create();
         var input = new BufferedReader(new InputStreamReader(System.in, UTF_8));
         for (String line; (line = input.readLine()) != null; ) {
-            runner.run(launcher, line);
+            runner.run(launcher, List.of(line.split(" ")));
         }
         Runtime.getRuntime().halt(0);
     }
 
-    private void run(Launcher launcher, String name) throws ClassNotFoundException {
-        method = name;
+    private void run(Launcher launcher, List<String> words) throws ClassNotFoundException {
+        method = words.get(0);
+        clusterConfigs =
+                words.stream().skip(1).map(word -> word.split("=", 2)).collect(toMap(pair -> pair[0], pair -> pair[1]));
         cases = 0;
-        String[] parts = name.split("#", 2);
+        String[] parts = method.split("#", 2);
         var request = LauncherDiscoveryRequestBuilder.request();
         for (Method found : Catalog.methods(parts[0])) {
             if (found.getName().equals(parts[1])) {
@@ -74,7 +79,7 @@ final class Runner implements TestExecutionListener {
     @Override
     public void executionStarted(TestIdentifier test) {
         if (test.isTest()) {
-            Case.begin(host, method + "[" + ++cases + "]");
+            Case.begin(host, method + "[" + ++cases + "]", clusterConfigs);
             timeout = timer.scheduleWithFixedDelay(
                     Thread.currentThread()::interrupt, CASE_TIMEOUT_SECONDS, 5, TimeUnit.SECONDS);
         }
