@@ -69,6 +69,7 @@ public final class ConfigState extends MetadataKind {
     /** Returns whether copies include the cluster's value of this config. */
     public static boolean isCopied(String name) {
         return COPIED.contains(name)
+                || name.startsWith(ClusterConfigCatalog.QUEUE_DEFAULT)
                 || (name.startsWith(ClusterConfigCatalog.TOPIC_DEFAULT)
                         && !name.startsWith(ClusterConfigCatalog.TOPIC_DEFAULT + "remote."));
     }

@@ -4,9 +4,11 @@ package io.varve.broker.queue.hold;
 import io.varve.broker.data.AppendGate;
 import io.varve.broker.data.PartitionWriter;
 import io.varve.broker.peer.LeaderRouter;
+import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.ErrorReasons;
+import io.varve.proto.ShellWord;
 import io.varve.proto.internal.v1.DescribeQueueHoldsRequest;
 import io.varve.proto.internal.v1.DescribeQueueHoldsResponse;
 import io.varve.proto.internal.v1.QueueHold;
@@ -38,9 +40,9 @@ import java.util.stream.Stream;
  */
 public final class HeldPartitions {
 
-    static final Duration TIMEOUT = Duration.ofSeconds(2);
+    public static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    static final Comparator<QueueHold> WORST_FIRST = Comparator.comparing(QueueHold::getRefusingPartitions)
+    public static final Comparator<QueueHold> WORST_FIRST = Comparator.comparing(QueueHold::getRefusingPartitions)
             .thenComparing(QueueHold::getHeldRecords)
             .thenComparing(QueueHold::getLostRecords)
             .thenComparing(QueueHold::getWaitingRecords)
@@ -120,13 +122,13 @@ public final class HeldPartitions {
                 ErrorReason.ERROR_REASON_DISK_FULL,
                 "topic %s refuses writes, because the disk of node %d is nearly full and queue %s has not finished records that are past retention.ms"
                         .formatted(one.topic.name(), node, queue),
-                HoldNotices.remedy(queue).replace("`", ""),
+                remedy(queue).replace("`", ""),
                 Outcome.OUTCOME_NOT_APPLIED,
                 Map.of("queue", queue));
     }
 
     /** Calls {@link #describe} on any node. */
-    CompletableFuture<DescribeQueueHoldsResponse> ask(int node, DescribeQueueHoldsRequest request) {
+    public CompletableFuture<DescribeQueueHoldsResponse> ask(int node, DescribeQueueHoldsRequest request) {
         return node == router.peers().self()
                 ? describe(request).orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 : router.peers().call(node, request, DescribeQueueHoldsResponse.class, TIMEOUT);
@@ -206,16 +208,22 @@ public final class HeldPartitions {
         return stored.getExpired() + read + Math.max(0, one.startOffset - stored.getEndOffset());
     }
 
-    static List<String> key(QueueHold hold) {
+    public static List<String> key(QueueHold hold) {
         return List.of(hold.getQueue(), hold.getTopic());
     }
 
-    static QueueHold sum(QueueHold one, QueueHold other) {
+    public static QueueHold sum(QueueHold one, QueueHold other) {
         return one.toBuilder()
                 .setHeldRecords(one.getHeldRecords() + other.getHeldRecords())
                 .setLostRecords(one.getLostRecords() + other.getLostRecords())
                 .setWaitingRecords(one.getWaitingRecords() + other.getWaitingRecords())
                 .setRefusingPartitions(one.getRefusingPartitions() + other.getRefusingPartitions())
                 .build();
+    }
+
+    /** Returns the ways to end a queue's hold. */
+    public static String remedy(String queue) {
+        return "start its workers, or give up its jobs with `varve queue delete %1$s` or `varve queue alter %1$s --set %2$s=false`"
+                .formatted(ShellWord.of(queue), GroupConfigCatalog.HOLDS_RETENTION);
     }
 }

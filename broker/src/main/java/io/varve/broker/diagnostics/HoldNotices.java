@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.broker.queue.hold;
+package io.varve.broker.diagnostics;
 
-import io.varve.broker.diagnostics.Diagnostics;
 import io.varve.broker.error.Futures;
 import io.varve.broker.queue.admin.QueueAdmin;
+import io.varve.broker.queue.hold.HeldPartitions;
 import io.varve.broker.security.Caller;
-import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.proto.ShellWord;
@@ -128,7 +127,7 @@ public final class HoldNotices implements Diagnostics.Source {
                         .setMessage("queue " + queue.getQueue() + " has no workers, and a record of topic "
                                 + one.getTopic() + " has waited for more than a day")
                         .setSinceMs(one.getOldestAgeMs())
-                        .setNextStep(remedy(queue.getQueue()))
+                        .setNextStep(HeldPartitions.remedy(queue.getQueue()))
                         .build());
     }
 
@@ -149,7 +148,7 @@ public final class HoldNotices implements Diagnostics.Source {
                                             ? "refuses writes because a disk is nearly full"
                                             : "grows until the queue has finished its oldest"))
                     .setAffectedPartitions(hold.getRefusingPartitions())
-                    .setNextStep(remedy(queue))
+                    .setNextStep(HeldPartitions.remedy(queue))
                     .build());
         }
         if (hold.getLostRecords() > 0 && isRecent(hold)) {
@@ -178,11 +177,5 @@ public final class HoldNotices implements Diagnostics.Source {
 
     private static String records(long count) {
         return count + (count == 1 ? " record" : " records");
-    }
-
-    /** Returns the ways to end a queue's hold. */
-    public static String remedy(String queue) {
-        return "start its workers, or give up its jobs with `varve queue delete %1$s` or `varve queue alter %1$s --set %2$s=false`"
-                .formatted(ShellWord.of(queue), GroupConfigCatalog.HOLDS_RETENTION);
     }
 }
