@@ -16,6 +16,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
+import io.varve.record.Murmur2;
 import io.varve.record.Sizes;
 import java.util.ArrayList;
 import java.util.List;
@@ -74,8 +75,9 @@ class ArchitectureTest {
             Map.entry("spring", List.of("client", "testcontainers")),
             Map.entry("cli", List.of("proto", "client"))));
 
-    /** Every module that has it on its class path may format sizes with this class. */
-    private static final DescribedPredicate<JavaClass> SIZES = JavaClass.Predicates.equivalentTo(Sizes.class);
+    /** Every module that has it on its class path may format sizes, and find the partition of a key. */
+    private static final DescribedPredicate<JavaClass> SHARED =
+            JavaClass.Predicates.belongToAnyOf(Sizes.class, Murmur2.class);
 
     private static final String PRODUCER_CORE = "io.varve.client.internal.producer..";
     private static final String MEMBER_CORE = "io.varve.client.internal.group..";
@@ -111,7 +113,7 @@ class ArchitectureTest {
                 .should()
                 .dependOnClassesThat(resideInAPackage("io.varve..")
                         .and(not(resideInAnyPackage(allowed.toArray(String[]::new))))
-                        .and(not(SIZES)))
+                        .and(not(SHARED)))
                 .because("the arrows in this test are the only ones; io.varve." + module + " may see "
                         + ARROWS.get(module) + " and libraries"));
     }

@@ -200,6 +200,14 @@ public final class PartitionQueries {
                 double bytesPerOffset =
                         (double) log.sizeBytes() / Math.max(1, log.logEndOffset() - log.localStartOffset());
                 result.setBacklogBytes((long) (bytesPerOffset * Math.max(0, log.highWatermark() - found.offset())));
+                long agingFrom = partition
+                        .arrivals()
+                        .known()
+                        .agingFrom(found.offset(), found.offset() + 1, found.timestampMillis());
+                result.setArrivalDelayMs(
+                        found.timestampMillis() < 0
+                                ? 0
+                                : Math.max(0, Math.min(agingFrom, nowMillis()) - found.timestampMillis()));
             }
             return result.build();
         });

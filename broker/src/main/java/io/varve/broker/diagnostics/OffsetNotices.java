@@ -74,11 +74,11 @@ final class OffsetNotices {
                                 at.getStartOffset()),
                         DeletedRecords.remedy(found.group(), at.getTopic()) + delete);
             case GROUP_RETENTION_NEAR ->
-                OffsetRisk.nearLimit(image, at.getTopic(), at.getLagMs(), at.getLagBytes())
+                OffsetRisk.nearLimit(image, at.getTopic(), OffsetRisk.ageMillis(at), at.getLagBytes())
                         .flatMap(limit -> notice(
                                 found,
                                 "the next record of group " + group + " in " + partition + " "
-                                        + near(limit, at.getLagMs(), at.getLagBytes()),
+                                        + near(limit, OffsetRisk.ageMillis(at), at.getLagBytes()),
                                 raise(limit, at.getTopic()) + ", or let its consumers catch up" + delete));
         };
     }

@@ -116,6 +116,7 @@ record GroupLags(PartitionQueries offsets, LongSupplier clockMillis) {
                 .setLag(lag)
                 .setLagMs(lag == 0 ? 0 : waited)
                 .setLagBytes(next.getBacklogBytes())
+                .setArrivalDelayMs(next.getArrivalDelayMs())
                 .build();
     }
 }

@@ -64,9 +64,14 @@ public enum OffsetRisk {
         } else if (at.getCommitted() < at.getStartOffset()) {
             return GROUP_RECORDS_DELETED;
         }
-        return nearLimit(image, at.getTopic(), at.getLagMs(), at.getLagBytes()).isPresent()
+        return nearLimit(image, at.getTopic(), ageMillis(at), at.getLagBytes()).isPresent()
                 ? GROUP_RETENTION_NEAR
                 : null;
+    }
+
+    /** Returns the age of the next record as retention counts it (K11). */
+    public static long ageMillis(GroupOffset at) {
+        return at.getLagMs() - at.getArrivalDelayMs();
     }
 
     /** Returns the limit that a backlog of this age and size in one partition has nearly reached. */

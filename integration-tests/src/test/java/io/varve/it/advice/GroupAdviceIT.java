@@ -43,6 +43,12 @@ class GroupAdviceIT extends OneNode {
         operator.run("produce orders -p 1", "x\ny\n");
         assertThat(operator.run("consume orders -g billing")).isEqualTo("x\ny\n");
         operator.run("produce orders -p 0", "a\nb\nc\nd\n");
+        operator.run("topic create imported --partitions 1");
+        operator.run("group reset-offsets billing -t imported --to 0 --execute");
+        operator.run("produce imported -f jsonl", "{\"value\": \"old\", \"timestamp\": \"2020-01-01T00:00:00Z\"}\n");
+        assertThat(operator.attempt("why group/billing", "").out())
+                .contains("GROUP_WITHOUT_MEMBERS")
+                .doesNotContain("GROUP_RETENTION_NEAR");
         operator.run("group reset-offsets billing -t orders:0 --to 1 --execute");
         assertThat(operator.run("cluster health")).doesNotContain("GROUP_");
 

@@ -107,7 +107,7 @@ class FullVoterDisksIT {
     }
 
     @Test
-    @FollowsAdvice(CANNOT_WRITE)
+    @FollowsAdvice("VOTER_CANNOT_WRITE")
     void shouldServeRecordsWhileNoVoterCanWriteAndVoteAgainWithoutARestart() throws IOException {
         fill(nodes.ids());
 
