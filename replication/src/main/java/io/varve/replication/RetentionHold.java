@@ -35,6 +35,11 @@ public final class RetentionHold {
         return Math.max(localExpiredOffset, remoteExpiredOffset);
     }
 
+    /** Returns whether the latest retention has kept expired records for a queue. */
+    public boolean keepsExpired() {
+        return expiredOffset() > offset;
+    }
+
     public void remoteExpired(long expiredOffset) {
         remoteExpiredOffset = expiredOffset;
     }

@@ -15,8 +15,10 @@ import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.ReadRequest;
 import io.varve.proto.v1.ReadResponse;
 import io.varve.proto.v1.StoredRecord;
+import io.varve.record.BatchCheck;
 import io.varve.record.BatchHeader;
 import io.varve.record.BatchReader;
+import io.varve.record.BatchTimes;
 import io.varve.record.InvalidBatchException;
 import io.varve.record.LogRecord;
 import io.varve.replication.Append;
@@ -42,6 +44,9 @@ final class RecordRead implements ReadHandle.Listener {
 
     /** A read whose time is up passes this much of markers and aborted batches before it responds with only its next offset. */
     private static final int SKIPPED_BYTES_MAX = 1 << 20;
+
+    private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
+    private static final int HEAP_PER_BYTE = 12;
 
     private static final long WAIT_MAX_MILLIS = 30_000;
 
@@ -208,7 +213,7 @@ final class RecordRead implements ReadHandle.Listener {
             long batchEnd = BatchHeader.nextOffset(bytes, at);
             BatchReader records = VisibleBatches.isAborted(aborted, bytes, at)
                     ? null
-                    : BatchReader.inParts(bytes.slice(at, size), StoredRecords.DECOMPRESSED_MAX, offset); // T16
+                    : BatchReader.inParts(bytes.slice(at, size), expandedBytesMax(), offset); // T16
             try {
                 while (records != null && records.hasNext()) {
                     LogRecord record = records.next();
@@ -238,11 +243,23 @@ final class RecordRead implements ReadHandle.Listener {
         return next;
     }
 
+    /** Covers every record that a leader accepts, with the headers of a dead letter. The copies of a larger one could exhaust the heap. */
+    private int expandedBytesMax() {
+        long accepted = Math.max(
+                BatchTimes.DECOMPRESSED_BYTES_MAX, session.plane.writer().maxBatchBytes(Long.MAX_VALUE));
+        return (int)
+                Math.min(StoredRecords.DECOMPRESSED_MAX, Math.max(accepted + (1 << 20), HEAP_BYTES / HEAP_PER_BYTE));
+    }
+
     private BrokerException corrupt(long baseOffset, long endOffset, InvalidBatchException cause) {
+        boolean needsMemory =
+                cause.kind() == BatchCheck.Kind.TOO_LARGE && expandedBytesMax() < StoredRecords.DECOMPRESSED_MAX;
         return new BrokerException(Refusals.of(
                 ErrorReason.ERROR_REASON_CORRUPT_MESSAGE,
-                "partition " + partition + ": the batch at offset " + baseOffset + " is corrupt: " + cause.detail(),
-                "to skip it, read from offset " + endOffset,
+                "partition " + partition + ": the batch at offset " + baseOffset
+                        + (needsMemory ? " is too large for this node: " : " is corrupt: ") + cause.detail(),
+                (needsMemory ? "read it with varve consume, or raise VARVE_MEMORY; " : "")
+                        + "to skip it, read from offset " + endOffset,
                 Map.of("offset", Long.toString(baseOffset), ReadSession.BATCH_END_OFFSET, Long.toString(endOffset))));
     }
 

@@ -62,7 +62,10 @@ public record Upkeep(
             firstSegments.shrink(
                     partitions.all().stream().map(HostedPartition::log).toList());
         }
-        if (isFull || disk.isNearlyFull() || replication.hasFullFollowers()) {
+        boolean refusesForQueue = disk.isNearlyFull()
+                && partitions.all().stream()
+                        .anyMatch(hosted -> hosted.partition().hold().keepsExpired());
+        if (isFull || refusesForQueue || replication.hasFullFollowers()) {
             maintain();
         }
     }

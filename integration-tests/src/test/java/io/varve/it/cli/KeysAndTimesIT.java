@@ -17,6 +17,7 @@ import io.varve.it.process.RunningNode;
 import io.varve.proto.Ports;
 import io.varve.proto.v1.AppendRequest;
 import io.varve.proto.v1.AppendResponse;
+import io.varve.proto.v1.ReadRequest;
 import io.varve.proto.v1.RecordServiceGrpc;
 import io.varve.record.BatchTimes;
 import io.varve.record.Murmur2;
@@ -220,6 +221,35 @@ class KeysAndTimesIT {
     void shouldRefuseWhatExpandsBeyondWhatReadersHold() throws Exception {
         NODE.create(NewTopic.of("expanding", 1));
         int readable = BatchTimes.DECOMPRESSED_BYTES_MAX - 100;
+        try (var producer = largeProducer()) {
+            for (int bytes : List.of(70_000_000, readable + 100)) {
+                assertThatThrownBy(() ->
+                                producer.send(expanding("expanding", bytes)).get())
+                        .hasCauseInstanceOf(RecordTooLargeException.class)
+                        .hasMessageContaining("once decompressed");
+            }
+            producer.send(expanding("expanding", readable)).get();
+        }
+
+        assertThat(lines("consume", "expanding", "-f", "%V\\n")).containsExactly("" + readable);
+    }
+
+    @Test
+    void shouldRefuseToDecodeAStoredRecordThatWouldExhaustTheHeap() throws Exception {
+        NODE.create(NewTopic.of("unchecked", 1).config("record.validation", "none"));
+        try (var producer = largeProducer()) {
+            producer.send(expanding("unchecked", 40_000_000)).get();
+        }
+
+        var request = ReadRequest.newBuilder().setTopic("unchecked").build();
+        assertThatThrownBy(() -> AdminMessages.of(NODE.client())
+                        .call(RecordServiceGrpc.getReadMethod(), request)
+                        .join())
+                .hasMessageContaining("too large for this node");
+        assertThat(lines("consume", "unchecked", "-f", "%V\\n")).containsExactly("40000000");
+    }
+
+    private static KafkaProducer<byte[], byte[]> largeProducer() {
         Map<String, Object> configs = Map.of(
                 "bootstrap.servers",
                 "127.0.0.1:" + KAFKA_PORT,
@@ -229,26 +259,17 @@ class KeysAndTimesIT {
                 80_000_000,
                 "buffer.memory",
                 80_000_000);
-        try (var producer = new KafkaProducer<>(configs, new ByteArraySerializer(), new ByteArraySerializer())) {
-            for (int bytes : List.of(70_000_000, readable + 100)) {
-                assertThatThrownBy(() -> producer.send(expanding(bytes)).get())
-                        .hasCauseInstanceOf(RecordTooLargeException.class)
-                        .hasMessageContaining("once decompressed");
-            }
-            producer.send(expanding(readable)).get();
-        }
-
-        assertThat(lines("consume", "expanding", "-f", "%V\\n")).containsExactly("" + readable);
+        return new KafkaProducer<>(configs, new ByteArraySerializer(), new ByteArraySerializer());
     }
 
     /** The record compresses to less than max.message.bytes, but by less than 128 times. */
-    private static org.apache.kafka.clients.producer.ProducerRecord<byte[], byte[]> expanding(int bytes) {
+    private static org.apache.kafka.clients.producer.ProducerRecord<byte[], byte[]> expanding(String topic, int bytes) {
         byte[] value = new byte[bytes];
         Random random = new Random(1);
         for (int at = 0; at < bytes; at += 400) {
             value[at] = (byte) random.nextInt();
         }
-        return new org.apache.kafka.clients.producer.ProducerRecord<>("expanding", value);
+        return new org.apache.kafka.clients.producer.ProducerRecord<>(topic, value);
     }
 
     /** Writes one batch, and waits for its marker. */

@@ -88,8 +88,7 @@ public final class HeldPartitions {
     /** The node calls this periodically. It asks other nodes only while a queue holds expired records. */
     public void check() {
         Positions positions = holds.latest();
-        List<Led> held = led(replicas.get()
-                .filter(one -> one.hold().expiredOffset() > one.hold().offset()));
+        List<Led> held = led(replicas.get().filter(one -> one.hold().keepsExpired()));
         var request = DescribeQueueHoldsRequest.newBuilder().setOnlyDisk(true).build();
         Set<Integer> nodes =
                 held.stream().flatMap(one -> one.replicas().stream()).collect(Collectors.toSet());

@@ -155,9 +155,8 @@ final class GroupReader {
             String text = configs.value().values().get(key.name());
             boolean isChosen = configs.value().overridden().contains(key.name());
             isConfigured |= isChosen;
-            // A chosen value that Varve refuses is kept, so that the write fails and names it. The defaults that lose
-            // or
-            // repeat records are not copied.
+            // A chosen value that Varve refuses is kept, so that the write fails and names it.
+            // The defaults that lose or repeat records are not copied.
             if (!isChosen && text != null && GroupConfig.KAFKA_DEFAULTS.containsKey(key.name())) {
                 values.put(
                         key.name(),
