@@ -78,7 +78,7 @@ class PartitionWriterTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(names = {"KAFKA", "MQTT"}) // A dead letter is a whole copy, whatever the limit of its topic.
     void shouldRefuseABatchAboveTheTopicsLimitAndCountNothing(Protocol protocol) {
         assertThatThrownBy(write(protocol, new byte[TOPIC_MAX_BATCH])::join)
                 .hasMessageContaining("the limit is 512 KiB");

@@ -33,10 +33,13 @@ import io.varve.proto.v1.OffsetQuery;
 import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.ReadRequest;
 import io.varve.proto.v1.RecordsToDelete;
+import io.varve.queue.core.QueuePartition;
 import io.varve.queue.state.QueueStates;
+import io.varve.queue.state.StateMessages;
 import io.varve.transaction.machine.TransactionSettings;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -207,7 +210,12 @@ class LeaderRouterTest {
                 call(
                         "OpenQueueState",
                         OUTCOME_INDETERMINATE,
-                        node -> node.queues.parts.states().open(OpenQueueStateRequest.getDefaultInstance())),
+                        node -> node.queues
+                                .parts
+                                .states()
+                                .open(OpenQueueStateRequest.newBuilder()
+                                        .setKey(StateMessages.key(new QueuePartition("q", new UUID(7, 7), 0)))
+                                        .build())),
                 call(
                         "AdministerQueueState",
                         OUTCOME_NOT_APPLIED,

@@ -286,7 +286,10 @@ final class MemberWorld implements MemberPorts {
         } else if (read.getOffset() == log.end && now < untilMillis) {
             events.add(new Event(now + 50, order++, () -> read(read, untilMillis, answered, failed)));
         } else {
-            var response = ReadResponse.newBuilder().setHighWatermark(log.end).setNextOffset(log.end);
+            var response = ReadResponse.newBuilder()
+                    .setHighWatermark(log.end)
+                    .setLastStableOffset(log.end)
+                    .setNextOffset(log.end);
             for (long offset : log.records.tailSet(read.getOffset())) {
                 if (response.getRecordsCount() == read.getMaxRecords()) {
                     response.setNextOffset(offset);

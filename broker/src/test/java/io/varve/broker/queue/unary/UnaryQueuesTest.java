@@ -116,7 +116,7 @@ class UnaryQueuesTest {
         assertThat(receiveAll(2))
                 .extracting(record -> record.getRecord().getOffset() + "x" + record.getDeliveryCount())
                 .containsExactlyInAnyOrder("1x2", "4x1");
-        assertThat(here.sum(status -> status.totals().discarded())).isEqualTo(1);
+        assertThat(here.sum(status -> status.records().dead())).isEqualTo(1);
         assertThat(here.sum(status -> status.oldestLocks().stream()
                         .filter(lock -> lock.remainingMillis() > 3_000_000)
                         .count()))
@@ -210,7 +210,7 @@ class UnaryQueuesTest {
         append(TestBatch.of(1, 10));
 
         assertThat(offsets(receive(request()))).containsExactly(1L);
-        soon().until(() -> here.sum(status -> status.totals().discarded()) == 1);
+        soon().until(() -> here.sum(status -> status.records().dead()) == 1);
     }
 
     @Test
