@@ -69,10 +69,11 @@ final class QueueTraffic {
             long lateNanos = world.plan().shape().tiering() && random.nextInt(3) == 0
                     ? random.nextLong(world.plan().shape().calmNanos())
                     : 0;
-            long calmNanos = world.plan().shape().calmNanos();
+            long calmNanos =
+                    Math.max(1, world.plan().shape().calmNanos()); // A run with a stall is calm from its start.
             long awayNanos = absences.nextLong(Math.min(calmNanos, AWAY_NANOS_MAX));
             long leaveNanos = absences.nextLong(calmNanos - awayNanos);
-            boolean leaves = absences.chance(0.4);
+            boolean leaves = absences.chance(0.4) && awayNanos > 0;
             for (boolean isHolder : List.of(false, true, random.nextBoolean())) {
                 SimWorker worker = new SimWorker(world.newClient(), view, queue, isHolder, phase, events);
                 if (leaves) {
