@@ -137,10 +137,7 @@ export async function aclsPage(query) {
   const { principal } = query;
   const answer = await unlessDenied("ListRules", {});
   if (answer.error) return framed("acls", answer);
-  const [refused, roles] = await Promise.all([
-    unlessDenied("ListRefusals", {}),
-    principal ? attempt("ListRoles") : {},
-  ]);
+  const [refused, roles] = await Promise.all([unlessDenied("ListRefusals", {}), principal ? attempt("ListRoles") : {}]);
   const rules = principal ? aclsOf(principal, answer.rules, roles) : answer.rules;
   const [tone, mode, meaning] = MODES[answer.mode] ?? MODES.ACCESS_MODE_OFF;
   return framed("acls", answer, () => [
