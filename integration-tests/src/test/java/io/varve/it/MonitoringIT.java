@@ -63,7 +63,8 @@ class MonitoringIT {
         Pattern.compile("varve_\\w+")
                 .matcher(Files.readString(PROMETHEUS.resolve("alarms.yaml")))
                 .results()
-                .filter(name -> !name.group().equals("varve_state_memory_holder_bytes")) // Healthy nodes lack it.
+                // Healthy nodes lack these.
+                .filter(name -> !name.group().matches("varve_(state_memory_holder_bytes|queue_held_records)"))
                 .forEach(name -> queries.add(name.group()));
 
         try (VarveServer source = VarveServer.start();
