@@ -107,9 +107,7 @@ class ConsoleActionsIT {
 
         open(1, "topic?topic=table").click("Add partitions").sees("Force, although");
         browser.type("2\t\ttable\n").sees("is compacted");
-        browser.click("Force, although new values and tombstones then miss the old values")
-                .click("Add")
-                .sees("now has 2 partitions");
+        browser.click("force").click("Add").sees("now has 2 partitions");
     }
 
     @Test
