@@ -23,6 +23,7 @@ const OPTIONS = {
   "grpc.use_local_subchannel_pool": 1, // A new channel must not reuse a failed connection.
   "grpc-node.flow_control_window": 4 << 20, // The default of 64 KiB is smaller than one response.
 };
+const LOOPBACK = /^(localhost|127\.[\d.]+|\[::1\])(:\d+)?$/i;
 
 // The .proto files are in the first directory in your program, in the second in a checkout, and in the third in the archive.
 const includeDirs = ["proto", "../../../proto/src/main/proto", "../../../proto"].map((path) => `${__dirname}/${path}`);
@@ -101,7 +102,8 @@ class Connection {
 
   /** A frozen node still accepts connections, so this checks that the node answers. */
   #connect(address) {
-    this.#stub = new this.#Service(address, credentials(process.env), OPTIONS);
+    const options = { ...OPTIONS, "grpc.enable_http_proxy": LOOPBACK.test(address) ? 0 : 1 };
+    this.#stub = new this.#Service(address, credentials(process.env), options);
     const request = promisify(this.#stub.makeUnaryRequest).bind(this.#stub);
     return request("/grpc.health.v1.Health/Check", Buffer.from, Buffer.from, "", { deadline: Date.now() + CONNECT_MS });
   }
@@ -114,6 +116,13 @@ class Connection {
 
 /** protobuf.js would decode a string in a bytes field as base64. */
 const toBytes = (data) => (data == null || data instanceof Uint8Array ? data : Buffer.from(data));
+
+let unfinishedCalls = 0;
+process.on("exit", (code) => {
+  if (unfinishedCalls === 0) return;
+  console.error(`records may be lost: the process exits before ${unfinishedCalls} calls of publish have finished`);
+  process.exitCode = code || 1;
+});
 
 /** Publishes to one topic. Concurrent calls take turns. */
 class Publisher {
@@ -131,9 +140,11 @@ class Publisher {
    * A record is { key, value, headers: [{ key, value }], timestampMs }, with Buffers or strings.
    */
   publish(records) {
-    const results = this.#turn.then(() => this.#split(records));
+    const copy = [...records]; // The caller may reuse its array before this call has its turn.
+    const results = this.#turn.then(() => this.#split(copy));
     this.#turn = results.catch(() => {});
-    return results;
+    unfinishedCalls++;
+    return results.finally(() => unfinishedCalls--); // A new promise, so that Node reports an unhandled failure.
   }
 
   async close() {

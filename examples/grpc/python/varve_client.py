@@ -5,10 +5,17 @@ VARVE_ADDRESS lists the nodes or load balancers, separated by commas. VARVE_CA e
 with VARVE_PASSWORD_FILE or VARVE_PASSWORD."""
 
 import base64
+import contextlib
+import inspect
+import io
 import logging
 import os
+import pickle
 import random
+import re
 import signal
+import subprocess
+import sys
 import threading
 import time
 from collections.abc import Callable, Iterable
@@ -47,9 +54,11 @@ OPTIONS = [
     ("grpc.max_receive_message_length", -1),  # The topic limits the size of a record.
     ("grpc.use_local_subchannel_pool", 1),  # A new channel must not reuse a failed connection.
 ]
+LOOPBACK = re.compile(r"(localhost|127\.[\d.]+|\[::1\])(:\d+)?", re.IGNORECASE)
 
 log = logging.getLogger("varve")
 T = TypeVar("T")
+_grpc_users: set[int] = set()  # The ids of this process and its ancestors, if they have opened a channel.
 
 
 class VarveError(Exception):
@@ -73,9 +82,23 @@ def stop_on_signal() -> threading.Event:
     return stop
 
 
+def _has_inherited_grpc() -> bool:
+    """gRPC hangs or crashes in a process that was forked after its first use, even with GRPC_ENABLE_FORK_SUPPORT."""
+    return bool(_grpc_users - {os.getpid()})
+
+
+def _check_can_receive(handle: object) -> None:
+    if inspect.iscoroutinefunction(handle):
+        raise TypeError("an async handler would be acknowledged before it has run: call it with asyncio.run")
+    if _has_inherited_grpc():
+        raise VarveError("gRPC was in use before this process was forked: fork first, or use the start method spawn")
+
+
 def _open_channel(address: str) -> grpc.Channel:
+    _grpc_users.add(os.getpid())
+    options = [*OPTIONS, ("grpc.enable_http_proxy", 0 if LOOPBACK.fullmatch(address) else 1)]
     if not (ca := os.getenv("VARVE_CA")):
-        return grpc.insecure_channel(address, OPTIONS)
+        return grpc.insecure_channel(address, options)
     credentials = grpc.ssl_channel_credentials(Path(ca).read_bytes())
     if user := os.getenv("VARVE_USER"):
         file = os.getenv("VARVE_PASSWORD_FILE")
@@ -83,7 +106,7 @@ def _open_channel(address: str) -> grpc.Channel:
         header = ("authorization", "Basic " + base64.b64encode(f"{user}:{password}".encode()).decode())
         login = grpc.metadata_call_credentials(lambda _, send: send([header], None))
         credentials = grpc.composite_channel_credentials(credentials, login)
-    return grpc.secure_channel(address, credentials, OPTIONS)
+    return grpc.secure_channel(address, credentials, options)
 
 
 def _is_temporary(error: grpc.RpcError) -> bool:
@@ -130,32 +153,48 @@ def _after(seconds: float) -> Callable[[], bool]:
 
 
 class Publisher:
-    """Publishes to one topic. Threads can share it, and their calls take turns."""
+    """Publishes to one topic. Threads can share it, and their calls take turns. Forked processes can use it too."""
 
     def __init__(self, topic: str) -> None:
-        self._topic, self._token = topic, b""
-        self._connection, self._lock = _Connection(), threading.Lock()
+        self._topic = topic
+        self._senders: dict[int, _Sender | _Relay] = {}  # By process: two that shared a token would lose records.
 
     def publish(self, records: Iterable[Record]) -> list[PublishResult]:
         """Stores each record once, and returns the partitions and offsets. After an error, some may be stored."""
         results: list[PublishResult] = []
         request: list[Record] = []
         request_bytes = 0
-        with self._lock:
+        sender = self._sender()
+        with sender.lock:
             for record in records:
                 size = record.ByteSize() + RECORD_OVERHEAD_BYTES
                 if request and request_bytes + size > REQUEST_BYTES:
-                    results += self._send(request)
+                    results += sender.send(request)
                     request, request_bytes = [], 0
                 request.append(record)
                 request_bytes += size
-            return results + self._send(request)
+            return results + sender.send(request)
 
     def close(self) -> None:
-        with self._lock:
-            self._connection.close()
+        sender = self._sender()
+        with sender.lock:
+            sender.close()
 
-    def _send(self, records: list[Record]) -> list[PublishResult]:
+    def _sender(self) -> "_Sender | _Relay":
+        if os.getpid() not in self._senders:
+            self._senders.setdefault(os.getpid(), (_Relay if _has_inherited_grpc() else _Sender)(self._topic))
+        return self._senders[os.getpid()]
+
+
+class _Sender:
+    def __init__(self, topic: str) -> None:
+        self._topic, self._token = topic, b""
+        self._connection, self.lock = _Connection(), threading.Lock()
+
+    def close(self) -> None:
+        self._connection.close()
+
+    def send(self, records: list[Record]) -> list[PublishResult]:
         if not records:
             return []
         token, self._token = self._token, b""  # The token of a failed request must not serve other records.
@@ -176,9 +215,55 @@ class Publisher:
                 raise VarveError(f"{response.failed} records were refused: {error.message}{hint}")
             # Together, the records of a partition exceed the topic's max.message.bytes.
             for half in (refused[: len(refused) // 2], refused[len(refused) // 2 :]):
-                for index, result in zip(half, self._send([records[index] for index in half]), strict=True):
+                for index, result in zip(half, self.send([records[index] for index in half]), strict=True):
                     results[index] = result
         return results
+
+
+class _Relay:
+    """Sends for a process that cannot use gRPC, through a new interpreter that runs this file and ends with it."""
+
+    def __init__(self, topic: str) -> None:
+        self._topic, self.lock = topic, threading.Lock()
+        self._process: subprocess.Popen[bytes] | None = None
+
+    def close(self) -> None:
+        if self._process is not None:
+            self._process.kill()
+            self._process.communicate()
+        self._process = None
+
+    def send(self, records: list[Record]) -> list[PublishResult]:
+        process = self._process = self._process or subprocess.Popen(
+            [sys.executable, __file__, self._topic],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            env={**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)},
+            start_new_session=True,  # Ctrl-C must not end it before a graceful stop.
+        )
+        assert process.stdin and process.stdout
+        results: list[PublishResult] | str = "the process that publishes for this one has ended"
+        try:
+            with contextlib.suppress(EOFError, OSError, pickle.UnpicklingError):
+                pickle.dump(records, process.stdin)
+                process.stdin.flush()
+                results = pickle.load(process.stdout)
+        finally:
+            if isinstance(results, str):
+                self.close()  # After an interruption, a late response must not serve other records.
+        if isinstance(results, str):
+            raise VarveError(results)
+        return results
+
+    @staticmethod
+    def serve(topic: str) -> None:
+        sender, requests = _Sender(topic), io.BufferedReader(io.FileIO(0))
+        while requests.peek():
+            try:
+                pickle.dump(sender.send(pickle.load(requests)), sys.stdout.buffer)
+            except VarveError as error:
+                pickle.dump(str(error), sys.stdout.buffer)
+            sys.stdout.buffer.flush()
 
 
 RecordHandler = Callable[[StoredRecord, str, int], object]
@@ -188,6 +273,7 @@ def consume(group: str, topics: list[str], handle: RecordHandler, stop: threadin
     """Calls handle(record, topic, partition) for each record, at least once, until `stop` is set or `handle` raises.
 
     It then commits the handled records and leaves the group. `fields` are further fields of ConsumeRequest."""
+    _check_can_receive(handle)
     first, connection = ConsumeRequest(group=group, topics=topics, **fields), _Connection()
     first.read_committed = not first.read_uncommitted  # Nodes of release 0.6.0 have another default.
     failures: list[Exception] = []  # The handler's exception must not be taken for a failure of the stream.
@@ -264,6 +350,7 @@ def work(queue: str, topic: str, handle: Callable[[ReceivedRecord], object], sto
     """Calls handle(job) for one job at a time, and renews its lock meanwhile, until `stop` is set.
 
     A job is accepted when `handle` returns, and delivered again when it raises another exception than Reject."""
+    _check_can_receive(handle)
     request, connection = ReceiveRequest(queue=queue, topic=topic, max_wait_ms=5000), _Connection()
     try:
         while not stop.is_set():
@@ -323,3 +410,7 @@ def _acknowledge(
     except VarveError as error:
         log.warning("job %d:%d may be delivered again: %s", job.partition, job.record.offset, error)
         return False
+
+
+if __name__ == "__main__":
+    _Relay.serve(sys.argv[1])

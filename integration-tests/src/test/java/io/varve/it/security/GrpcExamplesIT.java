@@ -12,6 +12,8 @@ import io.varve.client.OffsetAndMetadata;
 import io.varve.it.process.Commands;
 import io.varve.it.process.Daemon;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,18 +43,63 @@ class GrpcExamplesIT {
     /** It exceeds a channel's default limit of 4 MiB. */
     private static final String LARGE = "x".repeat(5_000_000);
 
+    /** Three children publish equal records with their parent's publisher, while one of its threads holds the turn. */
+    private static final String FORKS = """
+            import multiprocessing, sys, threading
+            from varve_client import Publisher, Record, consume, work
+            topic, has_turn, forked = sys.argv[1], threading.Event(), threading.Event()
+            publisher = Publisher(topic)
+            def publish(size): return publisher.publish([Record(value=b"x" * size)])[0].offset
+            def receive(): consume(topic, [topic], print, threading.Event())
+            def slowly():
+                has_turn.set()
+                forked.wait()
+                yield from ()
+            async def handle(job): pass
+            def show_failure(call):
+                try: call()
+                except Exception as error: print(error)
+
+            publish(1)
+            threading.Thread(target=publisher.publish, args=[slowly()]).start()
+            has_turn.wait()
+            with multiprocessing.get_context("fork").Pool(3) as pool:
+                forked.set()
+                print(f"offsets {sorted(pool.map_async(publish, [1] * 3, 1).get(60))}, then {publish(1)}")
+                show_failure(lambda: pool.apply_async(publish, [200_000]).get(60))
+                show_failure(lambda: pool.apply_async(receive).get(60))
+            show_failure(lambda: work(topic, topic, handle, forked))
+            """;
+
+    /** It does not await its call. */
+    private static final String CARELESS = """
+            const [topic, mistake] = process.argv.slice(2);
+            const records = [{ value: "x".repeat(mistake === "ignore" ? 200_000 : 1) }];
+            const results = new (require("./varve_client").Publisher)(topic).publish(records);
+            if (mistake === "exit") process.exit(0);
+            if (mistake === "reuse") {
+              records.length = 0;
+              results.then(({ length }) => console.log(`stored ${length}`));
+            }
+            """;
+
     @TempDir
     private static Path directory;
 
     private static SecureNode node;
 
+    /** The environment's proxy, which never answers. The node has a loopback address, so no program may use it. */
+    private static ServerSocket proxy;
+
     @BeforeAll
     static void start() throws Exception {
         node = new SecureNode(Files.createDirectory(directory.resolve("node")));
+        proxy = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"));
     }
 
     @AfterAll
     static void stop() throws IOException {
+        proxy.close();
         node.close();
     }
 
@@ -60,13 +107,28 @@ class GrpcExamplesIT {
     void shouldPublishConsumeAndWorkInPython() throws IOException {
         Commands.assumed("grpc_python_plugin");
         // Debian's Python sees Debian's packages.
-        check(new Examples("python", program -> List.of("/usr/bin/python3", built("python/" + program + ".py"))));
+        Examples python =
+                new Examples("python", program -> List.of("/usr/bin/python3", built("python/" + program + ".py")));
+        check(python);
+
+        Files.writeString(Path.of(built("python/forks.py")), FORKS);
+        assertThat(python.run("forks", createTopic("python", "python-forks", 1, 100_000)))
+                .contains("offsets [1, 2, 3], then 4", "1 records were refused", "use the start method spawn")
+                .contains("an async handler")
+                .doesNotContain("retrying");
     }
 
     @Test
     void shouldPublishConsumeAndWorkInNode() throws IOException {
         Commands.assumed("npm");
-        check(new Examples("node", program -> List.of("node", built("node/" + program + ".js"))));
+        Examples js = new Examples("node", program -> List.of("node", built("node/" + program + ".js")));
+        check(js);
+
+        Files.writeString(Path.of(built("node/careless.js")), CARELESS);
+        String topic = createTopic("node", "node-careless", 1, 100_000);
+        assertThat(js.run("careless", topic, "reuse")).contains("stored 1");
+        assertThatThrownBy(() -> js.run("careless", topic, "ignore")).hasMessageContaining("1 records were refused");
+        assertThatThrownBy(() -> js.run("careless", topic, "exit")).hasMessageContaining("records may be lost");
     }
 
     /** Compiling gRPC for Go takes more than a minute. */
@@ -89,6 +151,7 @@ class GrpcExamplesIT {
         assertThatThrownBy(() -> examples.publish(user + "-lines", "line"))
                 .hasMessageMatching("(?is).*unauthenticated.*")
                 .hasMessageNotContaining("retrying");
+        Files.writeString(directory.resolve("password"), SecureNode.PASSWORD);
     }
 
     private static void checkConsumer(Examples examples, String topic) throws IOException {
@@ -144,7 +207,11 @@ class GrpcExamplesIT {
     private record Examples(String language, Function<String, List<String>> programs) {
         String publish(String topic, String text) throws IOException {
             Path file = Files.writeString(directory.resolve("input"), text);
-            return Commands.run(command("publish", topic, file.toString()), environment());
+            return run("publish", topic, file.toString());
+        }
+
+        String run(String program, String... arguments) throws IOException {
+            return Commands.run(command(program, arguments), environment());
         }
 
         /** Runs a consumer or a worker until it has printed so many lines, and stops it with SIGTERM. */
@@ -173,10 +240,18 @@ class GrpcExamplesIT {
 
         private Map<String, String> environment() {
             return Map.of(
-                    "VARVE_ADDRESS", node.files.bootstrap(),
-                    "VARVE_CA", node.certificates.ca().toString(),
-                    "VARVE_USER", language,
-                    "VARVE_PASSWORD_FILE", directory.resolve("password").toString());
+                    "VARVE_ADDRESS",
+                    node.files.bootstrap(),
+                    "VARVE_CA",
+                    node.certificates.ca().toString(),
+                    "https_proxy",
+                    "http://127.0.0.1:" + proxy.getLocalPort(),
+                    "no_proxy",
+                    "",
+                    "VARVE_USER",
+                    language,
+                    "VARVE_PASSWORD_FILE",
+                    directory.resolve("password").toString());
         }
     }
 }
