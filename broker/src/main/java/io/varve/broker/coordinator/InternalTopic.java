@@ -187,8 +187,12 @@ public final class InternalTopic {
         Map<UUID, TopicsView.Topic> byId = new HashMap<>();
         Map<String, TopicsView.Topic> byName = new HashMap<>();
         for (TopicImage one : now.topics().all()) {
-            TopicsView.Topic seen =
-                    new TopicsView.Topic(one.id(), one.name(), one.partitions().size(), one.internal());
+            TopicsView.Topic seen = new TopicsView.Topic(
+                    one.id(),
+                    one.name(),
+                    one.partitions().size(),
+                    one.internal(),
+                    one.mode().isMirror() || one.isRestoring());
             byId.put(one.id(), seen);
             byName.put(one.name(), seen);
         }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.varve.coordinator.core.CoordinatorException;
 import io.varve.group.machine.KafkaCaller;
 import io.varve.group.machine.KafkaTransactionalOffsets;
+import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.CommittedOffset;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.GroupPartitions;
@@ -245,6 +246,25 @@ class TransactionalOffsetsTest extends OffsetsFixture {
 
         assertThat(committed()).isEqualTo(-1);
         lead();
+        assertThat(committed()).isEqualTo(-1);
+    }
+
+    @Test
+    void shouldRefuseAnOffsetOfAnOlderTopicOfThatName() {
+        var fetched = settled(groups.positions(GROUP, orders())).join().get(0);
+        assertThat(fetched.getTopicId()).hasSize(16);
+        createOrders();
+        var request = request(10).setProducerId(PRODUCER);
+        request.getOffsetsBuilder(0).setTopicId(fetched.getTopicId());
+
+        var response = settled(groups.commitInTransaction(
+                GroupClient.NODE,
+                request.build(),
+                () -> CompletableFuture.completedFuture(new CoordinatorPosition(1, 5))));
+        end(PRODUCER, 1, true);
+
+        assertThat(ErrorReasons.name(response.join().getResults(0).getError().getReason()))
+                .isEqualTo("UNKNOWN_TOPIC_ID");
         assertThat(committed()).isEqualTo(-1);
     }
 

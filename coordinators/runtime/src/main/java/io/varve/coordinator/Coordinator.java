@@ -216,8 +216,8 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
             if (next.version() <= topics.version()) {
                 return;
             }
-            TopicsChange change = TopicsChange.between(topics, next);
-            topics = next;
+            TopicsChange change = TopicsChange.between(topics, next.after(topics, shardMillis()));
+            topics = change.now();
             if (!change.isEmpty()) {
                 shards.values().forEach(shard -> shard.core().topicsChanged(change));
             }

@@ -80,6 +80,7 @@ public final class KafkaGroups implements StateMachine {
     private final PartialReleases releases;
     private final Evictions evictions;
     private final IdleGroups.Shard idle;
+    private final NewPartitions newPartitions;
     private final ReadablePatterns patterns = new ReadablePatterns(snapshots);
     /** Topics in which some group may have a position, by what they were called. */
     private final Map<Uuid, String> read = new HashMap<>();
@@ -107,6 +108,11 @@ public final class KafkaGroups implements StateMachine {
         this.releases = new PartialReleases(state);
         this.evictions = new Evictions(state, timers);
         this.idle = idleGroups.new Shard(this, state, heap, timers);
+        this.newPartitions = new NewPartitions(this, state, patterns, timers);
+    }
+
+    NewPartitions newPartitions() {
+        return newPartitions;
     }
 
     GroupAdmission admission() {
@@ -180,6 +186,7 @@ public final class KafkaGroups implements StateMachine {
         } else {
             replay(offset, entry.producerId(), entry.producerEpoch(), ((KafkaEntry) entry).record);
             idle.written(((KafkaEntry) entry).record);
+            newPartitions.written(((KafkaEntry) entry).record);
         }
     }
 
@@ -212,6 +219,7 @@ public final class KafkaGroups implements StateMachine {
         producers.begin();
         idle.begin();
         scheduleOffsetCleanup();
+        newPartitions.begin();
     }
 
     @Override
@@ -241,6 +249,7 @@ public final class KafkaGroups implements StateMachine {
         if (!change.deleted().isEmpty()) {
             scheduleOffsetCleanup();
         }
+        newPartitions.topicsChanged(change.before().version()); // P74
     }
 
     /** Uses a timer, so that the cleanup is retried until its records are stored. */
@@ -370,10 +379,15 @@ public final class KafkaGroups implements StateMachine {
      */
     public List<CommittedOffset> positions(String group, List<PartitionName> partitions, long offset) {
         MemberMessages.checkGroup(group);
-        List<CommittedOffset> all = KafkaErrors.orRefusal(
-                group,
-                () -> OffsetMessages.fetched(
-                        group, groups.fetchOffsets(OffsetMessages.fetch(group, partitions), offset)));
+        var found = KafkaErrors.orRefusal(
+                group, () -> groups.fetchOffsets(OffsetMessages.fetch(group, partitions), offset));
+        String unsettled = newPartitions.unsettled(found);
+        if (unsettled != null) {
+            throw new CoordinatorException(
+                    ErrorReason.ERROR_REASON_COORDINATOR_LOAD_IN_PROGRESS,
+                    "group " + group + ": its start in the new partition " + unsettled + " is not stored yet");
+        }
+        List<CommittedOffset> all = OffsetMessages.fetched(group, found, topics.view());
         Set<String> gone = gone();
         for (CommittedOffset one : all) {
             if (one.getOffset() >= 0 && gone.contains(one.getTopic())) {

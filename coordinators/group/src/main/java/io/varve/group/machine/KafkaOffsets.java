@@ -183,8 +183,9 @@ public final class KafkaOffsets {
             try {
                 OffsetFetchResponseGroup answer = groups.shard().fetchOffsets(request, offset);
                 Set<String> gone = groups.gone();
-                if (answer.topics().stream().anyMatch(topic -> gone.contains(topic.name()))) {
-                    // Their positions are about to be deleted, perhaps those of another topic of that name.
+                if (answer.topics().stream().anyMatch(topic -> gone.contains(topic.name()))
+                        || groups.newPartitions().unsettled(answer) != null) {
+                    // Their positions are about to be stored, or to be deleted as those of an older topic of that name.
                     return OffsetFetchResponse.groupError(asked, Errors.COORDINATOR_LOAD_IN_PROGRESS, version);
                 }
                 if (withIds) {

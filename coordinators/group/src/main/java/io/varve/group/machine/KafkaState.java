@@ -2,9 +2,11 @@
 package io.varve.group.machine;
 
 import java.lang.reflect.Field;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.coordinator.group.Group;
 import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
 import org.apache.kafka.coordinator.group.OffsetAndMetadata;
@@ -50,6 +52,13 @@ final class KafkaState {
     Map<String, Map<String, Map<Integer, OffsetAndMetadata>>> pendingOffsets(long producerId) {
         Object ofProducer = pending.get(producerId);
         return ofProducer == null ? Map.of() : map(ofProducer, "offsetsByGroup");
+    }
+
+    /** Returns the maps by partition in which a group has offsets for a topic, be they committed or part of an open transaction. */
+    List<Map<Integer, OffsetAndMetadata>> allOffsets(String group, String topic) {
+        return Stream.concat(Stream.of(offsets), pending.keySet().stream().map(this::pendingOffsets))
+                .map(all -> all.getOrDefault(group, Map.of()).getOrDefault(topic, Map.of()))
+                .toList();
     }
 
     Set<String> groupsWithPendingOffsets() {

@@ -152,7 +152,8 @@ final class OffsetMessages {
                 .setTopics(partitions.isEmpty() ? null : new ArrayList<>(byTopic.values()));
     }
 
-    static List<CommittedOffset> fetched(String group, OffsetFetchResponseData.OffsetFetchResponseGroup out) {
+    static List<CommittedOffset> fetched(
+            String group, OffsetFetchResponseData.OffsetFetchResponseGroup out, TopicsView topics) {
         List<CommittedOffset> offsets = new ArrayList<>();
         for (OffsetFetchResponseData.OffsetFetchResponseTopics topic : out.topics()) {
             for (OffsetFetchResponseData.OffsetFetchResponsePartitions p : topic.partitions()) {
@@ -162,6 +163,10 @@ final class OffsetMessages {
                         .setOffset(p.committedOffset())
                         .setLeaderEpoch(Math.max(0, p.committedLeaderEpoch()))
                         .setMetadata(p.metadata() == null ? "" : p.metadata());
+                TopicsView.Topic known = topics.topic(topic.name());
+                if (known != null && p.partitionIndex() < known.partitions()) {
+                    offset.setTopicId(Uuids.toBytes(known.id()));
+                }
                 if (p.errorCode() != Errors.NONE.code()) {
                     offset.setError(KafkaErrors.error(group, p.errorCode()));
                 }

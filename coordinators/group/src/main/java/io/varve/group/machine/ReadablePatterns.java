@@ -93,7 +93,8 @@ final class ReadablePatterns {
                 .setSubscribedTopicRegex(regex.isEmpty() ? "" : BEFORE + regex + AFTER);
     }
 
-    private List<String> meant(String regex, TopicsView topics) {
+    /** Returns the topics that a valid pattern matches. */
+    List<String> meant(String regex, TopicsView topics) {
         if (topics != resolvedAgainst || resolved.size() > members.size()) {
             resolved.clear();
             resolvedAgainst = topics;

@@ -90,7 +90,11 @@ class MixedGroupTest {
     }
 
     private static JoinGroupRequestData classicMember() {
-        ByteBuffer subscription = ConsumerProtocol.serializeSubscription(new Subscription(List.of("orders")));
+        return classicMember("orders");
+    }
+
+    static JoinGroupRequestData classicMember(String... topics) {
+        ByteBuffer subscription = ConsumerProtocol.serializeSubscription(new Subscription(List.of(topics)));
         byte[] metadata = new byte[subscription.remaining()];
         subscription.get(metadata);
         JoinGroupRequestProtocolCollection protocols = new JoinGroupRequestProtocolCollection();

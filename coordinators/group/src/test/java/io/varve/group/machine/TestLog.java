@@ -33,6 +33,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiFunction;
@@ -193,8 +194,23 @@ final class TestLog implements ShardPort {
 
     /** Changes the number of partitions, and keeps the topic's id. */
     void resize(String name, int partitions) {
-        topics.computeIfPresent(name, (key, topic) -> new TopicsView.Topic(topic.id(), name, partitions, false));
+        topics.computeIfPresent(
+                name, (key, topic) -> new TopicsView.Topic(topic.id(), name, partitions, false, topic.isCopy()));
         topicsChanged();
+    }
+
+    void mirror(String name, int partitions) {
+        topics.put(name, new TopicsView.Topic(Uuids.random(), name, partitions, false, true));
+        topicsChanged();
+    }
+
+    /** The next view is the first one of a restarted node. */
+    void forgetTopics() {
+        view = TopicsView.EMPTY;
+    }
+
+    UUID topicId(String name) {
+        return Objects.requireNonNull(topics.get(name)).id();
     }
 
     void deleteTopic(String name) {
@@ -205,7 +221,7 @@ final class TestLog implements ShardPort {
     private void topicsChanged() {
         Map<UUID, TopicsView.Topic> byId = new HashMap<>();
         topics.values().forEach(topic -> byId.put(topic.id(), topic));
-        TopicsView next = new TopicsView(view.version() + 1, byId, Map.copyOf(topics));
+        TopicsView next = new TopicsView(view.version() + 1, byId, Map.copyOf(topics)).after(view, nowMillis);
         TopicsChange change = TopicsChange.between(view, next);
         view = next;
         core.topicsChanged(change);
