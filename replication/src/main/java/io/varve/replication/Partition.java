@@ -263,6 +263,12 @@ public final class Partition {
         return ask(() -> shell.readers().endOfEpoch(leaderEpoch));
     }
 
+    /** Finds the given offset with the leader epoch of the record before it, with which a reader can detect a later truncation (P32). */
+    public CompletableFuture<OffsetAnswer> epochBefore(long offset) {
+        return ask(() -> new OffsetAnswer.Found(
+                offset, OffsetAnswer.NO_TIMESTAMP, shell.readers().tiers().epochBefore(offset)));
+    }
+
     /**
      * Deletes the records below {@code offset}, or all committed records if it is {@link #HIGH_WATERMARK} or above the high watermark. Only
      * the leader can trim. The result is the new log start offset, once every electable replica has it on disk (P45).

@@ -213,6 +213,7 @@ public final class PartitionReader {
         source.remove(this);
         listener.onTruncated(
                 end,
+                source.tiers().epochBefore(end),
                 "partition " + source.name() + ": the record read before offset " + position + " had leader epoch "
                         + epoch + ", which ends at offset " + end
                         + " on this leader: the records read from there on were truncated");

@@ -38,8 +38,9 @@ public interface ReadListener {
      * ones that the consumer read (P32).
      *
      * @param endOffset the highest offset up to which the log may still match what was read
+     * @param previousEpoch the leader epoch of the record before that offset; 0 for none
      */
-    default void onTruncated(long endOffset, String message) {
+    default void onTruncated(long endOffset, int previousEpoch, String message) {
         onEnd(RejectReason.LOG_TRUNCATED, message);
     }
 

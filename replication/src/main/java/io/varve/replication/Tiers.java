@@ -144,12 +144,16 @@ final class Tiers {
     OffsetAnswer divergence(long position, int epoch) {
         OffsetAnswer.Refused unknown = whyStartUnknown(); // It comes first, because the manifest can arrive meanwhile.
         long start = logStartOffset();
-        if (position <= start
-                || (position <= log.stagedEndOffset() && EpochEntry.epochAt(epochs(), position - 1) == epoch)) {
+        if (position <= start || (position <= log.stagedEndOffset() && epochBefore(position) == epoch)) {
             return null;
         }
         long end = Math.max(start, Math.min(position, endOfEpoch(epoch).offset()));
         return unknown != null ? unknown : new OffsetAnswer.Found(end, OffsetAnswer.NO_TIMESTAMP, epoch);
+    }
+
+    /** Returns the leader epoch of the record before an offset, or 0 if it is unknown. */
+    int epochBefore(long offset) {
+        return EpochEntry.epochAt(epochs(), offset - 1);
     }
 
     /** Loads the remote block that has {@code offset}. */

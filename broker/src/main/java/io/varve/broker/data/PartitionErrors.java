@@ -64,9 +64,10 @@ final class PartitionErrors {
     }
 
     /** Records that the client has read are gone. It may continue at {@code endOffset}. */
-    static Error truncated(long endOffset, String message) {
+    static Error truncated(long endOffset, int previousEpoch, String message) {
         return refused(RejectReason.LOG_TRUNCATED, message).toBuilder()
                 .putMetadata(ReadHandle.END_OFFSET, Long.toString(endOffset))
+                .putMetadata(ReadHandle.PREVIOUS_EPOCH, Integer.toString(previousEpoch))
                 .build();
     }
 

@@ -8,6 +8,7 @@ import io.varve.broker.peer.LeaderRouter.Effect;
 import io.varve.broker.peer.LeaderRouter.Route;
 import io.varve.broker.security.Caller;
 import io.varve.loop.LoopClock;
+import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.ForwardListOffsetsRequest;
 import io.varve.proto.internal.v1.ForwardListOffsetsResponse;
 import io.varve.proto.v1.ErrorReason;
@@ -187,8 +188,9 @@ public final class PartitionQueries {
                         "partition " + partition.name()
                                 + ": the query must set one of beginning, end, timestamp_ms, offset and trim_before");
         };
-        return found(partition, answer).thenApply(found -> {
+        return found(partition, answer).thenCompose(found -> {
             OffsetResult.Builder result = result(query)
+                    .setTopicId(Uuids.toBytes(partition.id().topicId()))
                     .setOffset(found.offset())
                     .setTimestampMs(found.timestampMillis())
                     .setLeaderEpoch(found.leaderEpoch());
@@ -209,7 +211,9 @@ public final class PartitionQueries {
                                 ? 0
                                 : Math.max(0, Math.min(agingFrom, nowMillis()) - found.timestampMillis()));
             }
-            return result.build();
+            return found(partition, partition.epochBefore(found.offset()))
+                    .thenApply(before ->
+                            result.setPreviousEpoch(before.leaderEpoch()).build());
         });
     }
 

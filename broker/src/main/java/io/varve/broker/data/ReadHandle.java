@@ -18,6 +18,9 @@ public final class ReadHandle implements AutoCloseable {
     /** In the metadata of LOG_TRUNCATED: the offset up to which the log may agree with what the client has read. */
     public static final String END_OFFSET = "endOffset";
 
+    /** In the metadata of LOG_TRUNCATED: the leader epoch of the record before that offset. */
+    public static final String PREVIOUS_EPOCH = "previousEpoch";
+
     /** In the metadata of an error: the node at which the consumer should continue (P56). */
     public static final String PREFERRED_REPLICA = "preferredReadReplica";
 
@@ -166,8 +169,8 @@ public final class ReadHandle implements AutoCloseable {
         }
 
         @Override
-        public void onTruncated(long endOffset, String message) {
-            end(PartitionErrors.truncated(endOffset, message));
+        public void onTruncated(long endOffset, int previousEpoch, String message) {
+            end(PartitionErrors.truncated(endOffset, previousEpoch, message));
         }
 
         @Override

@@ -19,8 +19,9 @@ import java.util.TreeMap;
  *
  * @param batches a view of the delivery's buffer
  * @param nextOffset the offset after the delivery if its last batch was left out; otherwise 0
+ * @param previousEpoch the leader epoch of that batch
  */
-public record VisibleBatches(ByteBuf batches, long nextOffset) {
+public record VisibleBatches(ByteBuf batches, long nextOffset, int previousEpoch) {
     /** The caller owns one reference to the result's buffer, and keeps its reference to the delivery's. */
     public static VisibleBatches of(Delivery delivery) {
         ByteBuf stored = delivery.batches();
@@ -28,6 +29,7 @@ public record VisibleBatches(ByteBuf batches, long nextOffset) {
         Map<Long, NavigableMap<Long, Long>> aborted = byProducer(delivery.aborted());
         List<ByteBuf> runs = new ArrayList<>();
         int runStart = 0;
+        int lastEpoch = 0;
         for (int at = 0; at < bytes.limit(); ) {
             int end = at + BatchHeader.sizeInBytes(bytes, at);
             if (isAborted(aborted, bytes, at)) {
@@ -35,6 +37,7 @@ public record VisibleBatches(ByteBuf batches, long nextOffset) {
                     runs.add(stored.retainedSlice(stored.readerIndex() + runStart, at - runStart));
                 }
                 runStart = end;
+                lastEpoch = BatchHeader.partitionLeaderEpoch(bytes, at);
             }
             at = end;
         }
@@ -44,7 +47,8 @@ public record VisibleBatches(ByteBuf batches, long nextOffset) {
         }
         return new VisibleBatches(
                 Unpooled.wrappedBuffer(Integer.MAX_VALUE, runs.toArray(ByteBuf[]::new)),
-                endsVisibly ? 0 : delivery.nextOffset());
+                endsVisibly ? 0 : delivery.nextOffset(),
+                endsVisibly ? 0 : lastEpoch);
     }
 
     /** Maps each producer's first offsets to the offsets of their markers. */

@@ -230,7 +230,7 @@ class TieredReplicasTest {
             }
 
             @Override
-            public void onTruncated(long endOffset, String message) {
+            public void onTruncated(long endOffset, int previousEpoch, String message) {
                 first.complete("truncated to " + endOffset);
             }
 

@@ -17,8 +17,12 @@ import org.jspecify.annotations.Nullable;
  */
 public record SubscribeBatches(
         int subscription, @Nullable Error error, Offsets offsets, int leaderEpoch, int throttleMs, ByteBuf batches) {
-    /** @param nextOffset where the subscription continues if aborted batches were left out at the end; otherwise 0 */
-    public record Offsets(long highWatermark, long lastStableOffset, long logStartOffset, long nextOffset) {}
+    /**
+     * @param nextOffset where the subscription continues if aborted batches were left out at the end; otherwise 0
+     * @param previousEpoch the leader epoch of the last of those batches
+     */
+    public record Offsets(
+            long highWatermark, long lastStableOffset, long logStartOffset, long nextOffset, int previousEpoch) {}
 
     /** For a response that leaves out no batch at its end. */
     public SubscribeBatches(
@@ -33,7 +37,7 @@ public record SubscribeBatches(
         this(
                 subscription,
                 error,
-                new Offsets(highWatermark, lastStableOffset, logStartOffset, 0),
+                new Offsets(highWatermark, lastStableOffset, logStartOffset, 0, 0),
                 leaderEpoch,
                 throttleMs,
                 batches);

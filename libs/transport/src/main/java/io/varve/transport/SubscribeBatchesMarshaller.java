@@ -23,6 +23,7 @@ final class SubscribeBatchesMarshaller implements MethodDescriptor.Marshaller<Su
     private static final int LEADER_EPOCH_TAG = Tags.varint(SubscribeResponse.LEADER_EPOCH_FIELD_NUMBER);
     private static final int THROTTLE_MS_TAG = Tags.varint(SubscribeResponse.THROTTLE_MS_FIELD_NUMBER);
     private static final int NEXT_OFFSET_TAG = Tags.varint(SubscribeResponse.NEXT_OFFSET_FIELD_NUMBER);
+    private static final int PREVIOUS_EPOCH_TAG = Tags.varint(SubscribeResponse.PREVIOUS_EPOCH_FIELD_NUMBER);
     private static final int BATCHES_TAG = Tags.delimited(SubscribeResponse.BATCHES_FIELD_NUMBER);
 
     private final PayloadReader payloads;
@@ -45,6 +46,9 @@ final class SubscribeBatchesMarshaller implements MethodDescriptor.Marshaller<Su
                 .int32(SubscribeResponse.LEADER_EPOCH_FIELD_NUMBER, message.leaderEpoch())
                 .int32(SubscribeResponse.THROTTLE_MS_FIELD_NUMBER, message.throttleMs())
                 .int64(SubscribeResponse.NEXT_OFFSET_FIELD_NUMBER, message.nextOffset())
+                .int32(
+                        SubscribeResponse.PREVIOUS_EPOCH_FIELD_NUMBER,
+                        message.offsets().previousEpoch())
                 .payload(SubscribeResponse.BATCHES_FIELD_NUMBER, message.batches())
                 .shared();
     }
@@ -63,6 +67,7 @@ final class SubscribeBatchesMarshaller implements MethodDescriptor.Marshaller<Su
         private int leaderEpoch;
         private int throttleMs;
         private long nextOffset;
+        private int previousEpoch;
 
         SubscribeBuilder(PayloadReader payloads) {
             super("SubscribeResponse", payloads);
@@ -88,6 +93,8 @@ final class SubscribeBatchesMarshaller implements MethodDescriptor.Marshaller<Su
                 throttleMs = (int) in.readVarint();
             } else if (tag == NEXT_OFFSET_TAG) {
                 nextOffset = in.readVarint();
+            } else if (tag == PREVIOUS_EPOCH_TAG) {
+                previousEpoch = (int) in.readVarint();
             } else {
                 return false;
             }
@@ -99,7 +106,8 @@ final class SubscribeBatchesMarshaller implements MethodDescriptor.Marshaller<Su
             return new SubscribeBatches(
                     subscription,
                     error,
-                    new SubscribeBatches.Offsets(highWatermark, lastStableOffset, logStartOffset, nextOffset),
+                    new SubscribeBatches.Offsets(
+                            highWatermark, lastStableOffset, logStartOffset, nextOffset, previousEpoch),
                     leaderEpoch,
                     throttleMs,
                     batches);

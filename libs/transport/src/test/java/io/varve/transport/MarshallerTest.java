@@ -272,7 +272,11 @@ class MarshallerTest {
                 r.getSubscription(),
                 r.hasError() ? r.getError() : null,
                 new SubscribeBatches.Offsets(
-                        r.getHighWatermark(), r.getLastStableOffset(), r.getLogStartOffset(), r.getNextOffset()),
+                        r.getHighWatermark(),
+                        r.getLastStableOffset(),
+                        r.getLogStartOffset(),
+                        r.getNextOffset(),
+                        r.getPreviousEpoch()),
                 r.getLeaderEpoch(),
                 r.getThrottleMs(),
                 payload(r.getBatches(), random));
@@ -325,6 +329,7 @@ class MarshallerTest {
                 .setLeaderEpoch(b.leaderEpoch())
                 .setThrottleMs(b.throttleMs())
                 .setNextOffset(b.nextOffset())
+                .setPreviousEpoch(b.offsets().previousEpoch())
                 .setBatches(ByteString.copyFrom(ByteBufUtil.getBytes(b.batches())));
         if (b.error() != null) {
             builder.setError(b.error());

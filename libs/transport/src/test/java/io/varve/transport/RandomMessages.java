@@ -52,6 +52,7 @@ final class RandomMessages {
                 .setLeaderEpoch((int) number(random))
                 .setThrottleMs((int) number(random))
                 .setNextOffset(number(random))
+                .setPreviousEpoch((int) number(random))
                 .setBatches(payload(random));
         if (random.nextInt(3) == 0) {
             builder.setError(Error.newBuilder()

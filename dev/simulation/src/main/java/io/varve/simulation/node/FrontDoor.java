@@ -199,7 +199,7 @@ final class FrontDoor implements NodeFront {
         }
 
         @Override
-        public void onTruncated(long endOffset, String message) {
+        public void onTruncated(long endOffset, int previousEpoch, String message) {
             answer(new ClientAnswer.Diverged(endOffset, partition.status().leaderEpoch()));
         }
 

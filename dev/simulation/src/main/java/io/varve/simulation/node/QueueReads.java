@@ -219,7 +219,7 @@ final class QueueReads {
         }
 
         @Override
-        public void onTruncated(long endOffset, String message) {
+        public void onTruncated(long endOffset, int previousEpoch, String message) {
             queues.events().count("truncations", 1);
             core.post(open -> open.onHeadTruncated(number, endOffset));
         }
@@ -230,7 +230,7 @@ final class QueueReads {
             if (reason != RejectReason.OFFSET_OUT_OF_RANGE) {
                 core.post(open -> open.onHeadFailed(number, error(reason, message)));
             } else if (position > log.logEndOffset()) {
-                onTruncated(log.logEndOffset(), message);
+                onTruncated(log.logEndOffset(), 0, message);
             } else {
                 core.post(open -> open.onHeadBelowStart(number));
             }

@@ -2,7 +2,6 @@
 package io.varve.grpc.data;
 
 import io.grpc.ServerCall;
-import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.varve.broker.data.ConsumerRack;
 import io.varve.broker.data.DataPlane;
@@ -229,7 +228,7 @@ final class SubscribeStream extends DataStream<SubscribeRequest, SubscribeBatche
         subscription.handle.sent(delivery);
         unflushedBytes += delivery.memoryBytes();
         if (delivery.aborted().isEmpty()) {
-            write(subscription, delivery, delivery.batches(), 0);
+            write(subscription, delivery, new VisibleBatches(delivery.batches(), 0, 0));
             return;
         }
         VisibleBatches visible = VisibleBatches.of(delivery); // T16
@@ -238,17 +237,21 @@ final class SubscribeStream extends DataStream<SubscribeRequest, SubscribeBatche
             if (omittedBytes > 0) { // The client returns credit only for what it receives.
                 subscription.handle.addCredit(omittedBytes);
             }
-            write(subscription, delivery, visible.batches(), visible.nextOffset());
+            write(subscription, delivery, visible);
         } finally {
             visible.batches().release();
         }
     }
 
-    private void write(Subscription subscription, Delivery delivery, ByteBuf batches, long nextOffset) {
+    private void write(Subscription subscription, Delivery delivery, VisibleBatches visible) {
         var offsets = new SubscribeBatches.Offsets(
-                delivery.highWatermark(), delivery.lastStableOffset(), delivery.logStartOffset(), nextOffset);
+                delivery.highWatermark(),
+                delivery.lastStableOffset(),
+                delivery.logStartOffset(),
+                visible.nextOffset(),
+                visible.previousEpoch());
         write(new SubscribeBatches(
-                subscription.id, null, offsets, delivery.leaderEpoch(), reads.throttleMillis(), batches));
+                subscription.id, null, offsets, delivery.leaderEpoch(), reads.throttleMillis(), visible.batches()));
     }
 
     private void end(int id, Error error) {
