@@ -256,6 +256,9 @@ public final class ConsumerBuilder<K, V> {
                 maxPollRecords,
                 prefetchBytes,
                 level,
-                id == null ? null : new MembershipSettings(id, instanceId, autoCommit, maxPollInterval));
+                id == null
+                        ? null
+                        : new MembershipSettings(
+                                id, instanceId, autoCommit ? Duration.ofSeconds(1) : null, maxPollInterval));
     }
 }

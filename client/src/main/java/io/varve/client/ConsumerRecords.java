@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client;
 
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NoSuchElementException;
 import java.util.Set;
 
 /**
@@ -45,12 +45,25 @@ public final class ConsumerRecords<K, V> implements Iterable<ConsumerRecord<K, V
     /** Iterates over all records, one partition after another. */
     @Override
     public Iterator<ConsumerRecord<K, V>> iterator() {
-        if (byPartition.size() == 1) {
-            return Collections.unmodifiableList(byPartition.values().iterator().next())
-                    .iterator();
-        }
-        List<ConsumerRecord<K, V>> all = new ArrayList<>(count);
-        byPartition.values().forEach(all::addAll);
-        return all.iterator();
+        Iterator<List<ConsumerRecord<K, V>>> partitions = byPartition.values().iterator();
+        return new Iterator<>() { // It is lazy, because automatic commits follow the iterators of the lists.
+            private Iterator<ConsumerRecord<K, V>> records = Collections.emptyIterator();
+
+            @Override
+            public boolean hasNext() {
+                while (!records.hasNext() && partitions.hasNext()) {
+                    records = partitions.next().iterator();
+                }
+                return records.hasNext();
+            }
+
+            @Override
+            public ConsumerRecord<K, V> next() {
+                if (!hasNext()) {
+                    throw new NoSuchElementException();
+                }
+                return records.next();
+            }
+        };
     }
 }

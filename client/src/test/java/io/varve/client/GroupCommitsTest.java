@@ -107,7 +107,7 @@ class GroupCommitsTest extends GroupFixture {
             assertThatThrownBy(late::join)
                     .hasCauseInstanceOf(UnknownMemberIdException.class)
                     .hasMessageContaining("left");
-            assertThat(coordinator.committed("g", T0)).isEqualTo(-1);
+            assertThat(coordinator.committed("g", T0)).as("the group's start").isZero();
         }
     }
 }

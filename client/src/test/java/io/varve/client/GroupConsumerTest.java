@@ -59,7 +59,8 @@ class GroupConsumerTest extends GroupFixture {
             c.subscribe(List.of("t"));
             assertThat(read(c, 3)).containsExactly("a", "b", "c");
             c.commit(Map.of(T0, new OffsetAndMetadata(2, 1, "note")));
-            assertThat(c.committed(List.of(T0, T1))).isEqualTo(Map.of(T0, new OffsetAndMetadata(2, 1, "note")));
+            assertThat(c.committed(List.of(T0, TopicPartition.of("unread", 0))))
+                    .isEqualTo(Map.of(T0, new OffsetAndMetadata(2, 1, "note")));
         }
         try (Consumer<String, String> c = consumer().build()) {
             c.subscribe(List.of("t"));

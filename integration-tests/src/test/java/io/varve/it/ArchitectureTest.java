@@ -80,6 +80,7 @@ class ArchitectureTest {
             JavaClass.Predicates.belongToAnyOf(Sizes.class, Murmur2.class);
 
     private static final String PRODUCER_CORE = "io.varve.client.internal.producer..";
+    private static final String READER_CORE = "io.varve.client.internal.position..";
     private static final String MEMBER_CORE = "io.varve.client.internal.group..";
     private static final String WORKER_CORE = "io.varve.client.internal.worker..";
     private static final String MESSAGES = "io.varve.client.internal.messages..";
@@ -165,6 +166,7 @@ class ArchitectureTest {
                 "io.varve.broker.pubsub.member..",
                 PRODUCER_CORE,
                 MEMBER_CORE,
+                READER_CORE,
                 WORKER_CORE
             })
     void shouldKeepCoresPure(String core) {
@@ -401,7 +403,7 @@ class ArchitectureTest {
         check(classes()
                 .that()
                 .resideInAPackage("io.varve.client.internal..")
-                .and(not(resideInAnyPackage(PRODUCER_CORE, MEMBER_CORE, WORKER_CORE, MESSAGES)))
+                .and(not(resideInAnyPackage(PRODUCER_CORE, MEMBER_CORE, READER_CORE, WORKER_CORE, MESSAGES)))
                 .should()
                 .onlyBeAccessed()
                 .byAnyPackage("io.varve.client..")
@@ -415,7 +417,7 @@ class ArchitectureTest {
                 .because("the cli prints what nodes answer as it is; everybody else has the values of the public API"));
         check(classes()
                 .that()
-                .resideInAnyPackage(PRODUCER_CORE, MEMBER_CORE, WORKER_CORE)
+                .resideInAnyPackage(PRODUCER_CORE, MEMBER_CORE, READER_CORE, WORKER_CORE)
                 .should()
                 .onlyBeAccessed()
                 .byAnyPackage("io.varve.client..", "io.varve.simulation..")

@@ -22,11 +22,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -59,7 +57,6 @@ final class GroupReading {
     private final ResumeHint resume;
     private final Map<TopicPartition, Long> ends = new HashMap<>();
     private final Map<TopicPartition, ReadRecord.Log> logs = new HashMap<>();
-    private final Map<TopicPartition, OffsetAndMetadata> committed = new HashMap<>();
     private final long startNanos = System.nanoTime();
     private long printed;
     private long printedBytes;
@@ -77,6 +74,8 @@ final class GroupReading {
         Consumer<byte[], byte[]> consumer = client.consumer()
                 .group(request.group())
                 .startFrom(request.from())
+                .autoCommit(true) // It moves the group past markers and aborted records, which no printed record stands
+                // for.
                 .isolation(request.view().isolation())
                 .onOutOfRange(request.skipsDeleted() ? OutOfRange.NEAREST_AND_REPORT : OutOfRange.FAIL_IF_DELETED)
                 .maxPollRecords((int) Math.min(RECORDS_PER_POLL, request.limit()))
@@ -130,14 +129,14 @@ final class GroupReading {
                 ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
                 Reading.noteStorageError(console, consumer);
                 if (!records.isEmpty()) {
-                    commit(consumer, print(records));
-                    continue;
+                    Map<TopicPartition, OffsetAndMetadata> done = print(records);
+                    commit(() -> consumer.commit(done));
+                } else if (!request.follow()) {
+                    commit(consumer::commit);
+                    if (isFinished(client)) {
+                        return;
+                    }
                 }
-                Set<TopicPartition> unfinished = request.follow() ? Set.of() : unfinished(client);
-                if (!request.follow() && unfinished.isEmpty()) {
-                    return;
-                }
-                commitSkipped(consumer, unfinished);
             }
         } catch (CorruptRecordException e) {
             MalformedBatch batch = MalformedBatch.of(e);
@@ -152,50 +151,22 @@ final class GroupReading {
     }
 
     /** Commits the offsets. If the group has evicted this member, the records may be delivered again, and the member rejoins. */
-    private void commit(Consumer<byte[], byte[]> consumer, Map<TopicPartition, OffsetAndMetadata> done) {
+    private void commit(Runnable commit) {
         try {
-            consumer.commit(done);
-            committed.putAll(done);
+            commit.run();
         } catch (UnknownMemberIdException e) {
             console.note("some records may be printed again: " + e.getMessage());
         }
     }
 
-    /** Returns the partitions whose committed offset is below the planned end. One without a committed offset is finished if it is empty, or with --from end. */
-    private Set<TopicPartition> unfinished(VarveClient client) {
+    /** Returns whether the group has an offset in every partition, at or after the planned end. */
+    private boolean isFinished(VarveClient client) {
         Map<TopicPartition, OffsetAndMetadata> offsets =
                 client.admin().groups().listOffsets(request.group()).join();
-        boolean fromEnd = request.from().equals(Start.LATEST);
-        Set<TopicPartition> unfinished = new HashSet<>();
-        ends.forEach((partition, end) -> {
-            OffsetAndMetadata position = offsets.get(partition);
-            if (position == null
-                    ? !fromEnd
-                            && end > Objects.requireNonNull(logs.get(partition)).startOffset()
-                    : position.offset() < end) {
-                unfinished.add(partition);
-            }
+        return ends.entrySet().stream().allMatch(end -> {
+            OffsetAndMetadata position = offsets.get(end.getKey());
+            return position != null && position.offset() >= end.getValue();
         });
-        return unfinished;
-    }
-
-    /**
-     * Commits the positions that have moved past markers and aborted records, which no printed record stands for. Without this, a group would never
-     * reach the end of a partition that ends with a marker. Everything that was polled must have been printed.
-     */
-    private void commitSkipped(Consumer<byte[], byte[]> consumer, Set<TopicPartition> unfinished) {
-        Map<TopicPartition, OffsetAndMetadata> moved = new HashMap<>();
-        for (TopicPartition partition : consumer.assignment()) {
-            OffsetAndMetadata last = committed.get(partition);
-            if (unfinished.contains(partition)
-                    ? consumer.position(partition) >= ends.getOrDefault(partition, 0L)
-                    : last != null && consumer.position(partition) > last.offset()) {
-                moved.put(partition, OffsetAndMetadata.of(consumer.position(partition)));
-            }
-        }
-        if (!moved.isEmpty()) {
-            commit(consumer, moved);
-        }
     }
 
     /** Prints the records, and returns the offsets to commit. */
@@ -204,7 +175,8 @@ final class GroupReading {
         Map<TopicPartition, OffsetAndMetadata> done = new HashMap<>();
         try {
             for (TopicPartition partition : records.partitions()) {
-                for (ConsumerRecord<byte[], byte[]> each : records.records(partition)) {
+                // A close commits nothing of a copy, whose records may not have been flushed.
+                for (ConsumerRecord<byte[], byte[]> each : List.copyOf(records.records(partition))) {
                     if (printed == request.limit()) {
                         break;
                     }
@@ -214,7 +186,7 @@ final class GroupReading {
                             printed));
                     printed++;
                     printedBytes += Reading.length(each.key()) + Reading.length(each.value());
-                    done.put(partition, OffsetAndMetadata.of(each.offset() + 1));
+                    done.put(partition, OffsetAndMetadata.after(each));
                 }
             }
             console.out().flush();

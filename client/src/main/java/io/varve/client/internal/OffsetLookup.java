@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Turns positions into offsets by asking the leaders of the partitions. <i>Thread-safe.</i> */
@@ -47,7 +48,18 @@ public final class OffsetLookup {
 
     /** Fails if any position cannot be resolved within the request timeout. Completes on any thread of the client. */
     public CompletableFuture<Map<TopicPartition, ListedOffset>> find(Map<TopicPartition, Start> positions) {
-        CompletableFuture<Map<TopicPartition, ListedOffset>> result = cluster.untilClosed(new CompletableFuture<>());
+        return ask(positions)
+                .thenApply(results -> results.entrySet().stream()
+                        .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, e -> listed(e.getValue()))));
+    }
+
+    private static ListedOffset listed(OffsetResult result) {
+        return new ListedOffset(result.getOffset(), result.getTimestampMs(), result.getLeaderEpoch());
+    }
+
+    /** Works like {@link #find}, and returns the leaders' whole answers. */
+    public CompletableFuture<Map<TopicPartition, OffsetResult>> ask(Map<TopicPartition, Start> positions) {
+        CompletableFuture<Map<TopicPartition, OffsetResult>> result = cluster.untilClosed(new CompletableFuture<>());
         long throttleNanos = throttledUntilNanos.get() - System.nanoTime();
         if (throttleNanos > 0) {
             timer.after(throttleNanos, () -> attempt(positions, System.nanoTime(), 1, result));
@@ -61,7 +73,7 @@ public final class OffsetLookup {
             Map<TopicPartition, Start> positions,
             long startNanos,
             int number,
-            CompletableFuture<Map<TopicPartition, ListedOffset>> result) {
+            CompletableFuture<Map<TopicPartition, OffsetResult>> result) {
         once(positions, startNanos).whenComplete((found, failure) -> {
             if (failure == null) {
                 result.complete(found);
@@ -84,16 +96,21 @@ public final class OffsetLookup {
         });
     }
 
-    private CompletableFuture<Map<TopicPartition, ListedOffset>> once(
+    private CompletableFuture<Map<TopicPartition, OffsetResult>> once(
             Map<TopicPartition, Start> positions, long startNanos) {
-        Map<TopicPartition, ListedOffset> found = new HashMap<>();
+        Map<TopicPartition, OffsetResult> found = new HashMap<>();
         Map<TopicPartition, Start> open = new HashMap<>();
         positions.forEach((partition, start) -> {
             if (start instanceof Start.None) {
                 throw new IllegalArgumentException("partition " + partition + ": Start.NONE is not a position");
             }
             if (start instanceof Start.Offset offset) {
-                found.put(partition, new ListedOffset(offset.offset(), ListedOffset.NO_TIMESTAMP, 0));
+                found.put(
+                        partition,
+                        OffsetResult.newBuilder()
+                                .setOffset(offset.offset())
+                                .setTimestampMs(ListedOffset.NO_TIMESTAMP)
+                                .build());
             } else {
                 open.put(partition, start);
             }
@@ -122,7 +139,7 @@ public final class OffsetLookup {
         });
     }
 
-    private CompletableFuture<Map<TopicPartition, ListedOffset>> askLeader(
+    private CompletableFuture<Map<TopicPartition, OffsetResult>> askLeader(
             int leader, List<TopicPartition> partitions, Map<TopicPartition, Start> positions, long startNanos) {
         ListOffsetsRequest.Builder request = ListOffsetsRequest.newBuilder();
         for (TopicPartition partition : partitions) {
@@ -157,16 +174,14 @@ public final class OffsetLookup {
         return query.build();
     }
 
-    private static Map<TopicPartition, ListedOffset> results(
+    private static Map<TopicPartition, OffsetResult> results(
             List<TopicPartition> partitions, ListOffsetsResponse answer) {
-        Map<TopicPartition, ListedOffset> offsets = new HashMap<>();
+        Map<TopicPartition, OffsetResult> offsets = new HashMap<>();
         for (OffsetResult result : answer.getResultsList()) {
             if (result.hasError()) {
                 throw Exceptions.of(Errors.of(result.getError()));
             }
-            offsets.put(
-                    new TopicPartition(result.getTopic(), result.getPartition()),
-                    new ListedOffset(result.getOffset(), result.getTimestampMs(), result.getLeaderEpoch()));
+            offsets.put(new TopicPartition(result.getTopic(), result.getPartition()), result);
         }
         if (!offsets.keySet().containsAll(partitions)) {
             throw Exceptions.of(Errors.local(

@@ -120,6 +120,12 @@ public final class FakeCluster implements AutoCloseable {
 
     public synchronized void deleteTopic(String name) {
         topics.remove(name);
+        coordinator
+                .groups
+                .values()
+                .forEach(group -> group.offsets
+                        .keySet()
+                        .removeIf(partition -> partition.topic().equals(name)));
         changed();
     }
 

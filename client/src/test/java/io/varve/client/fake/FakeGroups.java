@@ -6,6 +6,7 @@ import static io.varve.client.fake.Replies.reply;
 import io.grpc.stub.StreamObserver;
 import io.varve.client.TopicPartition;
 import io.varve.proto.ErrorReasons;
+import io.varve.proto.Uuids;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommitOffsetsResponse;
 import io.varve.proto.v1.CommittedOffset;
@@ -101,6 +102,16 @@ final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
             }
             CommitOffsetsResponse.Builder response = CommitOffsetsResponse.newBuilder();
             request.getOffsetsList().forEach(o -> {
+                FakeCluster.FakeTopic topic = node.cluster.topic(o.getTopic());
+                if (!o.getTopicId().isEmpty()
+                        && (topic == null || !Uuids.toBytes(topic.id).equals(o.getTopicId()))) {
+                    response.addResults(CommittedOffset.newBuilder()
+                            .setTopic(o.getTopic())
+                            .setPartition(o.getPartition())
+                            .setError(ErrorReasons.error(
+                                    ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_ID, "the topic was deleted")));
+                    return;
+                }
                 if (o.getMetadata().length() > 4096) {
                     response.addResults(CommittedOffset.newBuilder()
                             .setTopic(o.getTopic())

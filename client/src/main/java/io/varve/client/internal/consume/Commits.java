@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.consume;
 
-import com.google.protobuf.ByteString;
 import io.varve.client.ErrorCode;
 import io.varve.client.ErrorDetails;
-import io.varve.client.OffsetAndMetadata;
 import io.varve.client.Outcome;
 import io.varve.client.TopicPartition;
 import io.varve.client.internal.Backoff;
@@ -14,10 +12,12 @@ import io.varve.client.internal.Exceptions;
 import io.varve.client.internal.Failovers;
 import io.varve.client.internal.NodeAddress;
 import io.varve.client.internal.consume.GroupMembership.Identity;
+import io.varve.client.internal.position.Commit;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommitOffsetsResponse;
 import io.varve.proto.v1.CommittedOffset;
 import io.varve.proto.v1.GroupServiceGrpc;
+import io.varve.proto.v1.OffsetToCommit;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /**
  * Commits a group's offsets. Only one request is in flight, because the retry of an earlier one must not undo a later one. Commits made in the
@@ -46,7 +47,7 @@ final class Commits {
     private final GroupMembership membership;
 
     /** The commits that have no outcome yet, in call order. This field and the next are guarded by this. */
-    private final List<Commit> waiting = new ArrayList<>();
+    private final List<Pending> waiting = new ArrayList<>();
 
     private boolean inFlight;
 
@@ -64,17 +65,18 @@ final class Commits {
         this.membership = membership;
     }
 
-    /** Commits offsets. The future completes on any client thread once they or later ones are stored, or the commit has failed. */
-    CompletableFuture<Void> commit(Map<TopicPartition, OffsetAndMetadata> offsets, Duration timeout) {
-        return commit(membership.identity().memberId(), offsets, timeout);
-    }
-
-    /** Works like {@link #commit(Map, Duration)}, but fails unless the consumer still is the given member. */
-    CompletableFuture<Void> commit(String memberId, Map<TopicPartition, OffsetAndMetadata> offsets, Duration timeout) {
-        if (offsets.isEmpty()) {
+    /**
+     * Commits positions, unless the consumer has stopped being the given member by then. The future completes on any client thread once they or
+     * later ones are stored, or the commit has failed.
+     *
+     * @param metadata returns the application's text for a partition
+     */
+    CompletableFuture<Void> commit(
+            String memberId, Commit positions, Function<TopicPartition, String> metadata, Duration timeout) {
+        if (positions.isEmpty()) {
             return pendingCommits();
         }
-        Commit commit = new Commit(memberId, offsets, timeout);
+        Pending commit = new Pending(memberId, positions, metadata, timeout);
         boolean first;
         synchronized (this) {
             waiting.add(commit);
@@ -96,7 +98,7 @@ final class Commits {
 
     private void nextRound() {
         while (true) {
-            List<Commit> round;
+            List<Pending> round;
             synchronized (this) {
                 waiting.removeIf(commit -> commit.result.isDone());
                 inFlight = !waiting.isEmpty();
@@ -109,7 +111,7 @@ final class Commits {
                 Identity now = membership.identity();
                 // This is checked in every round, because a retry must not undo a commit of the partition's next owner.
                 round.forEach(commit -> commit.failIfLate(now));
-                List<Commit> sent =
+                List<Pending> sent =
                         round.stream().filter(commit -> !commit.result.isDone()).toList();
                 if (!sent.isEmpty()) {
                     send(now, sent);
@@ -121,14 +123,14 @@ final class Commits {
         }
     }
 
-    private void send(Identity now, List<Commit> sent) {
+    private void send(Identity now, List<Pending> sent) {
         if (now.coordinator() != silentCoordinator) {
             silentCoordinator = 0; // The session has moved on.
         }
         int coordinator = silentCoordinator == 0 ? now.coordinator() : 0;
         NodeAddress known = context.cluster().address(coordinator);
         NodeAddress address = known == null ? context.cluster().preferredAddress() : known;
-        Map<TopicPartition, Commit> last = new LinkedHashMap<>();
+        Map<TopicPartition, Pending> last = new LinkedHashMap<>();
         sent.forEach(commit -> commit.offsets.keySet().forEach(partition -> last.put(partition, commit)));
         CompletableFuture<CommitOffsetsResponse> call = context.connections()
                 .ask(address, GroupServiceGrpc.getCommitOffsetsMethod(), request(now, last), nextTimeoutNanos(sent));
@@ -149,7 +151,7 @@ final class Commits {
                 });
     }
 
-    private long nextTimeoutNanos(List<Commit> sent) {
+    private long nextTimeoutNanos(List<Pending> sent) {
         long left = sent.stream()
                 .mapToLong(commit -> commit.deadlineNanos - System.nanoTime())
                 .max()
@@ -160,25 +162,16 @@ final class Commits {
         return attemptNanos;
     }
 
-    private CommitOffsetsRequest request(Identity now, Map<TopicPartition, Commit> last) {
+    private CommitOffsetsRequest request(Identity now, Map<TopicPartition, Pending> last) {
         CommitOffsetsRequest.Builder request = CommitOffsetsRequest.newBuilder()
                 .setGroup(group)
                 .setMemberId(now.memberId())
                 .setMemberEpoch(now.epoch());
-        last.forEach((partition, commit) -> {
-            OffsetAndMetadata offset = Objects.requireNonNull(commit.offsets.get(partition));
-            request.addOffsetsBuilder()
-                    .setTopic(partition.topic())
-                    .setTopicId(commit.topicIds.getOrDefault(partition, ByteString.EMPTY))
-                    .setPartition(partition.partition())
-                    .setOffset(offset.offset())
-                    .setLeaderEpoch(offset.leaderEpoch())
-                    .setMetadata(offset.metadata());
-        });
+        last.forEach((partition, commit) -> request.addOffsets(commit.offsets.get(partition)));
         return request.build();
     }
 
-    private void answered(CommitOffsetsResponse answer, List<Commit> sent, Map<TopicPartition, Commit> last) {
+    private void answered(CommitOffsetsResponse answer, List<Pending> sent, Map<TopicPartition, Pending> last) {
         Map<TopicPartition, ErrorDetails> errors = new HashMap<>();
         for (CommittedOffset offset : answer.getResultsList()) {
             if (offset.hasError()) {
@@ -186,7 +179,7 @@ final class Commits {
             }
         }
         boolean again = false;
-        for (Commit commit : sent) {
+        for (Pending commit : sent) {
             // Resending a stored offset could undo a later one. If a later offset was refused, this one is sent next.
             commit.offsets.keySet().removeIf(partition -> !errors.containsKey(partition));
             for (TopicPartition partition : commit.offsets.keySet()) {
@@ -195,13 +188,14 @@ final class Commits {
                 }
             }
             if (commit.offsets.isEmpty()) {
+                commit.positions.stored();
                 commit.result.complete(null);
             }
         }
         finishRound(again);
     }
 
-    private void unanswered(int coordinator, NodeAddress address, Throwable failure, List<Commit> sent) {
+    private void unanswered(int coordinator, NodeAddress address, Throwable failure, List<Pending> sent) {
         ErrorDetails error = ClientContext.asVarveException(failure).details();
         if (CONTACT_LOST.contains(error.reason()) && coordinator != 0) {
             silentCoordinator = coordinator;
@@ -209,7 +203,7 @@ final class Commits {
             context.cluster().markUnreachable(address);
         } // Otherwise the node may only have been waiting for a failed coordinator.
         boolean again = false;
-        for (Commit commit : sent) {
+        for (Pending commit : sent) {
             again |= commit.failed(context.cluster().explain(coordinator, error));
         }
         finishRound(again);
@@ -226,22 +220,31 @@ final class Commits {
         }
     }
 
-    private final class Commit {
+    private final class Pending {
         /** The offsets that are not stored yet. Only rounds change this map. */
-        private final Map<TopicPartition, OffsetAndMetadata> offsets;
+        private final Map<TopicPartition, OffsetToCommit> offsets = new HashMap<>();
 
-        /** The ids at the time of the call, so that a retry does not store an offset for a recreated topic. */
-        private final Map<TopicPartition, ByteString> topicIds = new HashMap<>();
-
+        private final Commit positions;
         private final String memberId;
         private final CompletableFuture<Void> result = context.cluster().untilClosed(new CompletableFuture<>());
         private final long deadlineNanos;
 
-        Commit(String memberId, Map<TopicPartition, OffsetAndMetadata> offsets, Duration timeout) {
+        Pending(String memberId, Commit positions, Function<TopicPartition, String> metadata, Duration timeout) {
             this.memberId = memberId;
-            this.offsets = new HashMap<>(offsets);
+            this.positions = positions;
             this.deadlineNanos = System.nanoTime() + timeout.toNanos();
-            offsets.keySet().forEach(partition -> topicIds.put(partition, membership.topicId(partition)));
+            positions
+                    .positions()
+                    .forEach((partition, position) -> offsets.put(
+                            partition,
+                            OffsetToCommit.newBuilder()
+                                    .setTopic(partition.topic())
+                                    .setTopicId(position.topicId())
+                                    .setPartition(partition.partition())
+                                    .setOffset(position.offset())
+                                    .setLeaderEpoch(position.leaderEpoch())
+                                    .setMetadata(metadata.apply(partition))
+                                    .build()));
         }
 
         /** Fails the commit if the consumer has lost its membership or the partitions since the call. */
@@ -268,6 +271,11 @@ final class Commits {
         private void fail(ErrorDetails error) {
             result.completeExceptionally(Exceptions.of(error));
         }
+    }
+
+    /** Returns whether a member's commit has failed for a topic that no longer exists, which the group is about to revoke. */
+    static boolean isOfDeletedTopic(ErrorDetails error) {
+        return error.reason().startsWith("UNKNOWN_TOPIC_");
     }
 
     static ErrorDetails noMember(String group, String why) {

@@ -17,6 +17,11 @@ final class FetchedBatches {
     /** Whether {@link #current} has opened an abort marker. */
     boolean hadAbortMarker;
 
+    /** The offset at which the subscription continues after this message, and the leader epoch of the record before it. */
+    long endOffset;
+
+    int endEpoch;
+
     private final ByteBuf owned;
     private final ByteBuffer bytes;
     private int nextAt;
@@ -32,13 +37,12 @@ final class FetchedBatches {
     }
 
     /**
-     * Returns the offset after the last batch, reading only the headers.
+     * Sets the end from the last batch, reading only the headers.
      *
      * @throws InvalidBatchException if the batch sizes do not add up to the size of the message
      */
-    long endOffset() {
+    void findEnd() {
         int at = bytes.position();
-        long end = 0;
         while (at < bytes.limit()) {
             int left = bytes.limit() - at;
             if (left < BatchHeader.SIZE_BYTES) {
@@ -48,19 +52,10 @@ final class FetchedBatches {
             if (size < BatchHeader.SIZE_BYTES || size > left) {
                 throw cut(at, size, left);
             }
-            end = BatchHeader.nextOffset(bytes, at);
+            endOffset = BatchHeader.nextOffset(bytes, at);
+            endEpoch = BatchHeader.partitionLeaderEpoch(bytes, at);
             at += size;
         }
-        return end;
-    }
-
-    /** Returns the leader epoch of the last batch. Call {@link #endOffset} first, because it validates the batch sizes. */
-    int lastLeaderEpoch() {
-        int last = bytes.position();
-        for (int at = last; at < bytes.limit(); at += BatchHeader.sizeInBytes(bytes, at)) {
-            last = at;
-        }
-        return BatchHeader.partitionLeaderEpoch(bytes, last);
     }
 
     /** Returns the next batch that has an unread record, or null if there is none. */

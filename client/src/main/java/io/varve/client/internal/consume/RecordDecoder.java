@@ -2,7 +2,6 @@
 package io.varve.client.internal.consume;
 
 import io.varve.client.ConsumerRecord;
-import io.varve.client.ConsumerRecords;
 import io.varve.client.ErrorCode;
 import io.varve.client.ErrorDetails;
 import io.varve.client.Header;
@@ -10,6 +9,7 @@ import io.varve.client.Outcome;
 import io.varve.client.Serde;
 import io.varve.client.TopicPartition;
 import io.varve.client.errors.SchemaRegistryUnavailableException;
+import io.varve.client.internal.position.PartitionPosition;
 import io.varve.record.BatchCheck.Kind;
 import io.varve.record.BatchReader;
 import io.varve.record.InvalidBatchException;
@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Decodes fetched records, and advances the positions. <i>Confined to the consumer's thread.</i> */
@@ -42,7 +43,7 @@ public final class RecordDecoder<K, V> {
      *
      * @param spread whether the partitions that have records get equal shares; otherwise the first gets all that it can
      */
-    ConsumerRecords<K, V> take(Collection<PartitionCursor> cursors, int max, boolean spread) {
+    Map<TopicPartition, List<ConsumerRecord<K, V>>> take(Collection<PartitionCursor> cursors, int max, boolean spread) {
         long sharing =
                 spread ? cursors.stream().filter(RecordDecoder::isReadable).count() : 1;
         List<PartitionCursor> order = new ArrayList<>(cursors);
@@ -61,54 +62,60 @@ public final class RecordDecoder<K, V> {
                 taken.put(cursor.partition, records);
                 left -= records.size();
             }
-            if (cursor.failure != null && !cursor.stuck) {
+            if (cursor.position.isReading() && cursor.position.failure() != null) {
                 break; // Each further partition could wait for the registry as long.
             }
         }
         counts.records.add(max - left);
-        return new ConsumerRecords<>(taken);
+        return taken;
     }
 
     private static boolean isReadable(PartitionCursor cursor) {
-        return !cursor.paused && cursor.hasFetched() && !cursor.stuck;
+        return !cursor.paused && !cursor.prefetch.isEmpty() && cursor.position.isReading();
     }
 
     private void take(PartitionCursor cursor, List<ConsumerRecord<K, V>> records, int max) {
-        FetchedBatches head = cursor.head();
-        while (head != null && records.size() < max) {
+        PartitionPosition position = cursor.position;
+        long next = Objects.requireNonNull(position.position()).offset();
+        FetchedBatches head = cursor.prefetch.head();
+        FetchedBatches finished = null;
+        ErrorDetails stuck = null;
+        while (head != null && records.size() < max && stuck == null) {
             try {
                 BatchReader batch = head.current();
                 if (head.hadAbortMarker) {
                     counts.hasPassedAbortMarker = true;
                 }
                 if (batch == null) {
-                    if (head.endOffset() > cursor.position) { // Skips markers and compacted records.
-                        cursor.position = head.endOffset();
-                        cursor.lastReadEpoch = head.lastLeaderEpoch();
-                    }
-                    counts.buffered.add(-cursor.removeHead());
-                    head = cursor.head();
+                    finished = head;
+                    cursor.prefetch.removeHead();
+                    head = cursor.prefetch.head();
                     continue;
                 }
                 LogRecord record = batch.next();
-                if (record.offset() >= cursor.position) {
-                    ConsumerRecord<K, V> decoded = decode(cursor.partition, record, head.leaderEpoch());
-                    records.add(decoded);
-                    cursor.position = record.offset() + 1;
-                    cursor.lastReadEpoch = head.leaderEpoch();
+                if (record.offset() >= next) {
+                    records.add(decode(cursor.partition, record, head.leaderEpoch()));
+                    next = record.offset() + 1;
                 }
             } catch (InvalidBatchException e) {
-                cursor.fail(damaged(cursor, head, e), true);
-                return;
+                stuck = damaged(cursor, Objects.requireNonNull(head), e);
             } catch (SchemaRegistryUnavailableException e) {
-                head.reopen();
-                cursor.fail(e.details(), false);
-                return;
+                Objects.requireNonNull(head).reopen();
+                position.failOnce(e.details());
+                break;
             } catch (NotDecoded e) {
-                // Every poll throws this until a seek, so that a failing serde does not lose the record.
-                cursor.fail(e.details, true);
-                return;
+                stuck = e.details; // Every poll throws this until a seek, so that a failing serde does not lose the
+                // record.
             }
+        }
+        if (!records.isEmpty()) {
+            position.returned(records);
+        }
+        if (finished != null) { // Skips markers, and aborted and compacted records.
+            position.passed(finished.endOffset, finished.endEpoch);
+        }
+        if (stuck != null) {
+            position.fail(stuck);
         }
     }
 
@@ -117,7 +124,7 @@ public final class RecordDecoder<K, V> {
             return decode(partition.topic(), partition.partition(), record, leaderEpoch, keySerde, valueSerde);
         } catch (SchemaRegistryUnavailableException e) {
             throw e;
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) { // An Error would otherwise drop the records that were decoded before it.
             throw new NotDecoded(new ErrorDetails(
                     ErrorCode.INVALID_ARGUMENT,
                     "SERIALIZATION",

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.consume;
 
-import io.varve.client.OffsetAndMetadata;
 import io.varve.client.TopicPartition;
 import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.Errors;
@@ -32,7 +31,7 @@ final class StoredOffsets {
     }
 
     /** Fetches the offsets, omitting partitions that have none. The future completes on any client thread. */
-    CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> find(Collection<TopicPartition> partitions) {
+    CompletableFuture<Map<TopicPartition, CommittedOffset>> find(Collection<TopicPartition> partitions) {
         if (partitions.isEmpty()) { // An empty request would return all partitions.
             return CompletableFuture.completedFuture(Map.of());
         }
@@ -46,7 +45,7 @@ final class StoredOffsets {
     }
 
     /** Retries while an open transaction holds an offset. The node waits up to a second before it reports that. */
-    private CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> fetch(
+    private CompletableFuture<Map<TopicPartition, CommittedOffset>> fetch(
             FetchOffsetsRequest request, long deadlineNanos) {
         return context.cluster()
                 .askAny(GroupServiceGrpc.getFetchOffsetsMethod(), request, true)
@@ -63,16 +62,14 @@ final class StoredOffsets {
                 });
     }
 
-    private static Map<TopicPartition, OffsetAndMetadata> found(FetchOffsetsResponse answer) {
-        Map<TopicPartition, OffsetAndMetadata> found = new HashMap<>();
+    private static Map<TopicPartition, CommittedOffset> found(FetchOffsetsResponse answer) {
+        Map<TopicPartition, CommittedOffset> found = new HashMap<>();
         for (CommittedOffset offset : answer.getOffsetsList()) {
             if (offset.hasError()) {
                 throw Exceptions.of(Errors.of(offset.getError()));
             }
             if (offset.getOffset() >= 0) {
-                found.put(
-                        new TopicPartition(offset.getTopic(), offset.getPartition()),
-                        new OffsetAndMetadata(offset.getOffset(), offset.getLeaderEpoch(), offset.getMetadata()));
+                found.put(new TopicPartition(offset.getTopic(), offset.getPartition()), offset);
             }
         }
         return found;

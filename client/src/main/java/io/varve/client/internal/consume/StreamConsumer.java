@@ -4,8 +4,10 @@ package io.varve.client.internal.consume;
 import io.varve.client.Consumer;
 import io.varve.client.ConsumerGroupMetadata;
 import io.varve.client.ConsumerMetrics;
+import io.varve.client.ConsumerRecord;
 import io.varve.client.ConsumerRecords;
 import io.varve.client.ErrorCode;
+import io.varve.client.ErrorDetails;
 import io.varve.client.ListedOffset;
 import io.varve.client.OffsetAndMetadata;
 import io.varve.client.OffsetAndTimestamp;
@@ -14,7 +16,6 @@ import io.varve.client.RebalanceListener;
 import io.varve.client.Serde;
 import io.varve.client.Start;
 import io.varve.client.TopicPartition;
-import io.varve.client.VarveException;
 import io.varve.client.errors.TimeoutException;
 import io.varve.client.errors.WakeupException;
 import io.varve.client.internal.ClientContext;
@@ -26,14 +27,17 @@ import io.varve.client.internal.MembershipSettings;
 import io.varve.client.internal.OffsetLookup;
 import io.varve.client.internal.messages.AbortMarkers;
 import io.varve.client.internal.messages.StorageErrors;
+import io.varve.client.internal.position.PartitionPosition;
+import io.varve.client.internal.position.ReaderCore;
 import io.varve.proto.v1.GroupSubscription;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -55,10 +59,13 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
     private final ConsumerCounts counts = new ConsumerCounts();
     private final Subscriptions subscriptions;
     private final RecordDecoder<K, V> decoder;
-    private final Map<TopicPartition, PartitionCursor> cursors = new LinkedHashMap<>();
+    private final ReaderCore core;
     private final @Nullable Rebalances rebalances;
     private final AtomicBoolean woken = new AtomicBoolean();
     private final AtomicBoolean closed = new AtomicBoolean();
+
+    /** The records of the last poll, if commits are automatic. */
+    private final List<IteratedRecords<?>> iterated = new ArrayList<>();
 
     /** The closing thread, on which the rebalance listener may still use the consumer. */
     private volatile @Nullable Thread closer;
@@ -68,11 +75,10 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
         this.settings = settings;
         this.lookup = new OffsetLookup(context, settings.isolation());
         this.subscriptions = new Subscriptions(context, settings, lookup, counts);
+        this.core = subscriptions.core();
         this.decoder = new RecordDecoder<>(keySerde, valueSerde, counts);
         MembershipSettings group = settings.group();
-        this.rebalances = group == null
-                ? null
-                : new Rebalances(context, settings, group, cursors, subscriptions::discard, subscriptions::wake);
+        this.rebalances = group == null ? null : new Rebalances(context, settings, group, subscriptions);
         context.opened(this, group == null ? "" : group.id());
     }
 
@@ -84,16 +90,10 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
                         "the consumer is subscribed, so its group assigns the partitions: call unsubscribe before assign");
             }
             Set<TopicPartition> wanted = new LinkedHashSet<>(partitions);
-            cursors.entrySet().removeIf(e -> {
-                if (!wanted.contains(e.getKey())) {
-                    subscriptions.discard(e.getValue());
-                    return true;
-                }
-                return false;
-            });
-            for (TopicPartition partition : wanted) {
-                cursors.computeIfAbsent(partition, p -> new PartitionCursor(p, settings.start(), rebalances != null));
-            }
+            subscriptions.remove(
+                    core.assignment().stream().filter(p -> !wanted.contains(p)).toList());
+            wanted.removeAll(core.assignment());
+            wanted.forEach(partition -> subscriptions.add(partition, null));
             return null;
         });
     }
@@ -124,6 +124,7 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
     @Override
     public void unsubscribe() {
         inside(() -> {
+            iterated.forEach(IteratedRecords::finishIterated);
             inGroup("unsubscribe").unsubscribe();
             return null;
         });
@@ -131,27 +132,27 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
 
     @Override
     public void commit() {
-        inside(() -> ClientContext.await(inGroup("commit").commit()));
+        inside(() -> ClientContext.await(inGroup("commit").offsets().commitAll()));
     }
 
     @Override
     public void commit(Map<TopicPartition, OffsetAndMetadata> offsets) {
-        inside(() -> ClientContext.await(inGroup("commit").commit(offsets)));
+        inside(() -> ClientContext.await(inGroup("commit").offsets().commit(offsets)));
     }
 
     @Override
     public CompletableFuture<Void> commitAsync() {
-        return inside(() -> context.toUser(inGroup("commitAsync").commit()));
+        return inside(() -> context.toUser(inGroup("commitAsync").offsets().commitAll()));
     }
 
     @Override
     public CompletableFuture<Void> commitAsync(Map<TopicPartition, OffsetAndMetadata> offsets) {
-        return inside(() -> context.toUser(inGroup("commitAsync").commit(offsets)));
+        return inside(() -> context.toUser(inGroup("commitAsync").offsets().commit(offsets)));
     }
 
     @Override
     public Map<TopicPartition, OffsetAndMetadata> committed(Collection<TopicPartition> partitions) {
-        return inside(() -> ClientContext.await(inGroup("committed").committed(partitions)));
+        return inside(() -> ClientContext.await(inGroup("committed").offsets().committed(partitions)));
     }
 
     @Override
@@ -159,9 +160,22 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
         return inside(() -> inGroup("groupMetadata").metadata());
     }
 
-    /** Returns the positions that {@link #commit()} would store, as a new map. */
-    public Map<TopicPartition, OffsetAndMetadata> positions() {
-        return inside(() -> inGroup("positions").positions(cursors.keySet()));
+    /** Returns the positions, for a reader that uses {@link #take}. Only the thread that polls may use them. */
+    public ReaderCore core() {
+        return core;
+    }
+
+    /** Commits the finished records, and waits for the result. */
+    public void commitProgress() {
+        inside(() -> ClientContext.await(inGroup("commit").offsets().commitProgress()));
+    }
+
+    /** Leaves the commits of starts to the caller, whose poll is woken when {@link ReaderCore#hasUnstoredStart} becomes true. */
+    public void commitNoStarts() {
+        subscriptions.storeStartsWith(starts -> {
+            wakeup();
+            return new CompletableFuture<>();
+        });
     }
 
     /**
@@ -177,11 +191,11 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
     }
 
     /**
-     * Called from {@link RebalanceListener#onRevoked}, keeps the revoked partitions from other members until their last
-     * offsets are known and committed. The consumer reads its other partitions meanwhile.
+     * Called from {@link RebalanceListener#onRevoked}, keeps the revoked partitions from other members until the given
+     * calls have ended and their records are committed. The consumer reads its other partitions meanwhile.
      */
-    public void releaseAfter(CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> lastOffsets) {
-        inGroup("releaseAfter").releaseAfter(lastOffsets);
+    public void releaseAfter(CompletableFuture<Void> calls) {
+        inGroup("releaseAfter").releaseAfter(calls);
     }
 
     private Rebalances inGroup(String method) {
@@ -193,7 +207,7 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
 
     @Override
     public Set<TopicPartition> assignment() {
-        return inside(() -> Set.copyOf(cursors.keySet()));
+        return inside(() -> Set.copyOf(core.assignment()));
     }
 
     @Override
@@ -204,8 +218,7 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
     @Override
     public void seek(TopicPartition partition, Start start) {
         inside(() -> {
-            PartitionCursor cursor = cursor(partition);
-            counts.buffered.add(-cursor.seek(start));
+            core.get(partition).seek(start);
             return null;
         });
     }
@@ -222,45 +235,64 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
 
     @Override
     public ConsumerRecords<K, V> poll(Duration timeout) {
-        return poll(timeout, false);
-    }
-
-    /** @param spread whether the partitions that have records get equal shares, so that they can be processed in parallel */
-    public ConsumerRecords<K, V> poll(Duration timeout, boolean spread) {
         return inside(() -> {
-            long deadline = deadline(timeout);
             if (rebalances != null) {
-                rebalances.beginPoll();
+                rebalances.forbidInListener();
+                core.finishAll();
+                iterated.clear();
             }
-            while (true) {
-                throwIfWoken();
-                subscriptions.takeArrivals();
-                long nextTurn = rebalances == null ? Long.MAX_VALUE : rebalances.follow();
-                subscriptions.maintain(cursors.values(), System.nanoTime());
-                throwFailure();
-                ConsumerRecords<K, V> records = decoder.take(cursors.values(), settings.maxPollRecords(), spread);
-                if (!records.isEmpty()) {
-                    return records;
-                }
-                throwFailure();
-                long now = System.nanoTime();
-                if (now >= deadline) {
-                    return records;
-                }
-                long next = Math.min(nextTurn, subscriptions.nextRetry(cursors.values(), now));
-                subscriptions.await(Math.min(deadline, next) - now);
+            var records = await(timeout, false);
+            MembershipSettings group = settings.group();
+            if (group != null && group.commitEvery() != null) {
+                records.replaceAll((partition, some) -> {
+                    var watched =
+                            new IteratedRecords<>(some, core.get(partition).lastReturned());
+                    iterated.add(watched);
+                    return watched;
+                });
             }
+            return new ConsumerRecords<>(records);
         });
     }
 
+    /**
+     * Works like {@link #poll}, but the caller finishes each record in {@link PartitionPosition#lastReturned}.
+     *
+     * @param spread whether the partitions that have records get equal shares, so that they can be processed in parallel
+     */
+    public Map<TopicPartition, List<ConsumerRecord<K, V>>> take(Duration timeout, boolean spread) {
+        return inside(() -> await(timeout, spread));
+    }
+
+    private Map<TopicPartition, List<ConsumerRecord<K, V>>> await(Duration timeout, boolean spread) {
+        long deadline = deadline(timeout);
+        while (true) {
+            throwIfWoken();
+            subscriptions.takeArrivals();
+            long nextTurn = rebalances == null ? Long.MAX_VALUE : rebalances.follow();
+            nextTurn = Math.min(nextTurn, subscriptions.maintain(System.nanoTime()));
+            throwFailure();
+            var records = decoder.take(subscriptions.cursors(), settings.maxPollRecords(), spread);
+            if (!records.isEmpty()) {
+                return records;
+            }
+            throwFailure();
+            long now = System.nanoTime();
+            if (rebalances != null) { // The positions may just have passed markers.
+                nextTurn = Math.min(nextTurn, rebalances.offsets().autoCommit(now));
+            }
+            if (now >= deadline) {
+                return records;
+            }
+            subscriptions.await(Math.min(deadline, nextTurn) - now);
+        }
+    }
+
     private void throwFailure() {
-        for (PartitionCursor cursor : cursors.values()) {
-            if (!cursor.paused && cursor.failure != null) {
-                VarveException exception = Exceptions.of(cursor.failure);
-                if (!cursor.stuck) {
-                    cursor.failure = null;
-                }
-                throw exception;
+        for (PartitionCursor cursor : subscriptions.cursors()) {
+            ErrorDetails failure = cursor.paused ? null : cursor.position.takeFailure();
+            if (failure != null) {
+                throw Exceptions.of(failure);
             }
         }
     }
@@ -268,12 +300,12 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
     @Override
     public long position(TopicPartition partition) {
         return inside(() -> {
-            PartitionCursor cursor = cursor(partition);
+            PartitionPosition wanted = core.get(partition);
             long deadline = deadline(context.settings().requestTimeout());
-            while (cursor.unresolved != null) {
+            while (wanted.position() == null) {
                 throwIfWoken();
                 subscriptions.takeArrivals();
-                subscriptions.maintain(cursors.values(), System.nanoTime());
+                long nextTurn = subscriptions.maintain(System.nanoTime());
                 throwFailure();
                 long now = System.nanoTime();
                 if (now >= deadline) {
@@ -284,11 +316,11 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
                                     + context.settings().requestTimeout().toMillis() + " ms",
                             ""));
                 }
-                if (cursor.unresolved != null) {
-                    subscriptions.await(Math.min(deadline, subscriptions.nextRetry(cursors.values(), now)) - now);
+                if (wanted.position() == null) {
+                    subscriptions.await(Math.min(deadline, nextTurn) - now);
                 }
             }
-            return cursor.position;
+            return Objects.requireNonNull(wanted.position()).offset();
         });
     }
 
@@ -331,7 +363,7 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
     @Override
     public void pause(Collection<TopicPartition> partitions) {
         inside(() -> {
-            partitions.forEach(p -> cursor(p).paused = true);
+            partitions.forEach(p -> subscriptions.cursor(p).paused = true);
             return null;
         });
     }
@@ -339,7 +371,7 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
     @Override
     public void resume(Collection<TopicPartition> partitions) {
         inside(() -> {
-            partitions.forEach(p -> cursor(p).paused = false);
+            partitions.forEach(p -> subscriptions.cursor(p).paused = false);
             return null;
         });
     }
@@ -348,9 +380,9 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
     public Set<TopicPartition> paused() {
         return inside(() -> {
             Set<TopicPartition> paused = new HashSet<>();
-            cursors.forEach((partition, cursor) -> {
+            subscriptions.cursors().forEach(cursor -> {
                 if (cursor.paused) {
-                    paused.add(partition);
+                    paused.add(cursor.partition);
                 }
             });
             return paused;
@@ -384,22 +416,33 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
             rebalances.forbidInListener();
         }
         if (closed.compareAndSet(false, true)) {
-            wakeup();
-            takeOver();
+            boolean interrupted =
+                    Thread.interrupted(); // An interrupt usually asks for this close, and must not skip its commit.
             try {
-                if (rebalances != null) {
-                    closer = Thread.currentThread();
-                    woken.set(false);
-                    rebalances.close();
-                }
+                closeNow();
             } finally {
-                closer = null;
-                cursors.values().forEach(subscriptions::discard);
-                cursors.clear();
-                subscriptions.close();
-                confinement.leave();
-                context.closed(this);
+                if (interrupted) {
+                    Thread.currentThread().interrupt();
+                }
             }
+        }
+    }
+
+    private void closeNow() {
+        wakeup();
+        takeOver();
+        try {
+            if (rebalances != null) {
+                closer = Thread.currentThread();
+                woken.set(false);
+                iterated.forEach(IteratedRecords::finishIterated);
+                rebalances.close();
+            }
+        } finally {
+            closer = null;
+            subscriptions.close();
+            confinement.leave();
+            context.closed(this);
         }
     }
 
@@ -412,15 +455,6 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
             }
             throw e;
         }
-    }
-
-    private PartitionCursor cursor(TopicPartition partition) {
-        PartitionCursor cursor = cursors.get(partition);
-        if (cursor == null) {
-            throw new IllegalStateException("partition " + partition
-                    + " is not assigned to this consumer; its assignment is " + cursors.keySet());
-        }
-        return cursor;
     }
 
     private void throwIfWoken() {

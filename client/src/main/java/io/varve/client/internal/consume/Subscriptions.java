@@ -1,41 +1,52 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.consume;
 
+import com.google.protobuf.ByteString;
 import io.varve.client.ErrorCode;
 import io.varve.client.ErrorDetails;
-import io.varve.client.OutOfRange;
 import io.varve.client.Outcome;
-import io.varve.client.Start;
+import io.varve.client.TopicPartition;
 import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.Cluster;
 import io.varve.client.internal.ConsumerSettings;
 import io.varve.client.internal.Errors;
+import io.varve.client.internal.MembershipSettings;
 import io.varve.client.internal.NodeAddress;
 import io.varve.client.internal.OffsetLookup;
 import io.varve.client.internal.TopicViews;
+import io.varve.client.internal.consume.PartitionCursor.Idle;
+import io.varve.client.internal.consume.PartitionCursor.Refreshing;
+import io.varve.client.internal.consume.PartitionCursor.Subscribed;
+import io.varve.client.internal.position.Commit;
+import io.varve.client.internal.position.PartitionPosition;
+import io.varve.client.internal.position.Position;
+import io.varve.client.internal.position.ReaderCore;
 import io.varve.proto.v1.AddPartition;
 import io.varve.proto.v1.Isolation;
 import io.varve.proto.v1.PartitionMetadata;
 import io.varve.proto.v1.TopicMetadata;
 import io.varve.record.InvalidBatchException;
 import io.varve.transport.SubscribeBatches;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps every cursor resolved and subscribed at its leader, or at the follower that the leader names. Responses and batches arrive through the
+ * Keeps every partition of a {@link ReaderCore} subscribed at its leader, or at the follower that the leader names. Responses and batches arrive through the
  * inbox. <i>Confined to the consumer's thread</i>, except for the methods that post to the inbox.
  */
 final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener {
@@ -49,7 +60,9 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
 
     private final ClientContext context;
     private final ConsumerSettings settings;
-    private final PositionFinder positions;
+    private final PositionFinder finder;
+    private final ReaderCore core;
+    private final Map<TopicPartition, PartitionCursor> cursors = new LinkedHashMap<>();
     private final ConsumerCounts counts;
     private final LinkedBlockingQueue<Runnable> inbox = new LinkedBlockingQueue<>();
     private final Map<Integer, SubscribeCall> streams = new HashMap<>();
@@ -61,7 +74,17 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
     Subscriptions(ClientContext context, ConsumerSettings settings, OffsetLookup lookup, ConsumerCounts counts) {
         this.context = context;
         this.settings = settings;
-        this.positions = new PositionFinder(context, settings, lookup, this, inbox::add);
+        this.finder = new PositionFinder(
+                context,
+                settings,
+                lookup,
+                this,
+                inbox::add,
+                partition -> cursor(partition).reset());
+        MembershipSettings group = settings.group();
+        this.core = new ReaderCore(
+                new ReaderCore.Settings(group == null ? "" : group.id(), settings.start(), settings.outOfRange()),
+                finder);
         this.counts = counts;
         context.cluster().addListener(this);
     }
@@ -91,6 +114,41 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
 
     // ---- the consumer's thread ----
 
+    ReaderCore core() {
+        return core;
+    }
+
+    /** Sets how a group's start in a partition is committed. */
+    void storeStartsWith(Function<Commit, CompletableFuture<Void>> committer) {
+        finder.storeStartsWith(committer);
+    }
+
+    Collection<PartitionCursor> cursors() {
+        return cursors.values();
+    }
+
+    /** @throws IllegalStateException if the partition is not assigned */
+    PartitionCursor cursor(TopicPartition partition) {
+        return Objects.requireNonNull(cursors.get(core.get(partition).partition()));
+    }
+
+    /** @param topicId the id with which the group has assigned the partition; null if the application has */
+    void add(TopicPartition partition, @Nullable ByteString topicId) {
+        cursors.put(partition, new PartitionCursor(core.assign(partition, topicId), counts));
+    }
+
+    /** Stops reading those of the partitions that are assigned. */
+    void remove(Collection<TopicPartition> partitions) {
+        for (TopicPartition partition : List.copyOf(partitions)) {
+            PartitionCursor cursor = cursors.remove(partition);
+            if (cursor != null) {
+                hasDiscarded = true;
+                cursor.reset();
+                core.remove(partition);
+            }
+        }
+    }
+
     /** Handles everything that has arrived. */
     void takeArrivals() {
         for (Runnable event = inbox.poll(); event != null; event = inbox.poll()) {
@@ -110,38 +168,39 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
         }
     }
 
-    /** Starts whatever each cursor lacks: a position, metadata, a subscription. */
-    void maintain(Collection<PartitionCursor> cursors, long now) {
+    /** Starts whatever each partition lacks: a position, metadata, a subscription. Returns when to call it again, or {@code Long.MAX_VALUE}. */
+    long maintain(long now) {
         if (hasDiscarded) {
             hasDiscarded = false;
             Set<String> used = new HashSet<>();
-            cursors.forEach(cursor -> used.add(cursor.partition.topic()));
+            cursors.keySet().forEach(partition -> used.add(partition.topic()));
             context.cluster().unfollow(this, topic -> !used.contains(topic));
         }
-        followLeaderChanges(cursors);
-        cursors.forEach(PartitionCursor::giveCredit);
-        List<PartitionCursor> toFind = new ArrayList<>();
-        for (PartitionCursor cursor : cursors) {
-            if (cursor.failure != null || cursor.requesting || now < cursor.retryAtNanos) {
-                continue;
-            }
-            if (cursor.unresolved != null) {
-                toFind.add(cursor);
-            } else if (cursor.stream == null && !cursor.paused) {
-                subscribe(cursor, cursors.size(), now);
+        followLeaderChanges();
+        long next = core.maintain(now);
+        for (PartitionCursor cursor : cursors.values()) {
+            cursor.giveCredit();
+            if (cursor.link instanceof Idle idle && !cursor.paused && cursor.position.isReading()) {
+                if (cursor.pause.isOver(now) && cursor.position.failure() == null) {
+                    subscribe(cursor, idle.isStale(), now);
+                }
+                next = cursor.pause.isOver(now) ? next : Math.min(next, cursor.pause.endNanos());
+            } else if (cursor.link instanceof Subscribed subscribed
+                    && subscribed.stream().throttledUntilNanos() - now > 0) {
+                next = Math.min(next, subscribed.stream().throttledUntilNanos());
             }
         }
-        positions.find(toFind);
+        return next;
     }
 
     /** Follows leader changes in the metadata without waiting for an error from the old leader, which may be unresponsive. */
-    private void followLeaderChanges(Collection<PartitionCursor> cursors) {
+    private void followLeaderChanges() {
         if (changedTopics.isEmpty()) {
             return;
         }
         Set<String> changed = new HashSet<>(changedTopics);
         changedTopics.removeAll(changed);
-        for (PartitionCursor cursor : cursors) {
+        for (PartitionCursor cursor : cursors.values()) {
             int leader = changed.contains(cursor.partition.topic()) ? leader(cursor) : 0;
             if (leader == 0) {
                 continue;
@@ -149,13 +208,19 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
             if (cursor.follower != 0 && (cursor.follower == leader || !isInSync(cursor, cursor.follower))) {
                 cursor.follower = 0; // A frozen follower would not say that it has left the ISR.
             }
-            if (cursor.stream == null) {
-                cursor.retryNow();
-            } else if (cursor.stream.node != (cursor.follower == 0 ? leader : cursor.follower)) {
+            SubscribeCall stream = cursor.stream();
+            if (stream == null
+                    || stream.node != (cursor.follower == 0 ? leader : cursor.follower)
+                    || !isOfKnownTopic(cursor)) {
                 cursor.unsubscribe();
                 cursor.retryNow();
             }
         }
+    }
+
+    private boolean isOfKnownTopic(PartitionCursor cursor) {
+        TopicMetadata topic = context.cluster().known(cursor.partition.topic());
+        return topic == null || topic.getTopicId().equals(cursor.position.topicId());
     }
 
     /** Returns the leader according to the cached metadata, or 0 if none is known. */
@@ -174,29 +239,8 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
         return topic == null ? null : TopicViews.partition(topic, cursor.partition.partition());
     }
 
-    /** Returns when the next backoff or throttle time ends, or {@code Long.MAX_VALUE} if there is none. */
-    long nextRetry(Collection<PartitionCursor> cursors, long now) {
-        long next = Long.MAX_VALUE;
-        for (PartitionCursor cursor : cursors) {
-            if (cursor.retryAtNanos > now && (cursor.stream == null || cursor.unresolved != null)) {
-                next = Math.min(next, cursor.retryAtNanos);
-            }
-            SubscribeCall stream = cursor.stream;
-            if (stream != null && stream.throttledUntilNanos() - now > 0) {
-                next = Math.min(next, stream.throttledUntilNanos());
-            }
-        }
-        return next;
-    }
-
-    void discard(PartitionCursor cursor) {
-        hasDiscarded = true;
-        cursor.generation++;
-        cursor.unsubscribe();
-        counts.buffered.add(-cursor.drop());
-    }
-
     void close() {
+        remove(cursors.keySet());
         context.cluster().removeListener(this);
         streams.values().forEach(SubscribeCall::cancel);
         streams.clear();
@@ -219,29 +263,28 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
         }
         if (message.error() != null) {
             stream.forget(message.subscription());
-            cursor.lost();
+            cursor.link = new Idle(false);
             refused(cursor, stream.node, Errors.of(message.error()), System.nanoTime());
-        } else if (bytes > 0) {
-            counts.buffered.add(bytes);
+            return;
+        }
+        if (bytes > 0) {
+            long from = cursor.prefetch.end().offset();
             try {
-                cursor.add(message.batches());
+                cursor.prefetch.add(message.batches());
             } catch (InvalidBatchException e) {
-                cursor.fail(
-                        Errors.local(
-                                ErrorCode.DATA_LOSS,
-                                "CORRUPT_MESSAGE",
-                                "partition " + cursor.partition + ": received damaged batches after offset "
-                                        + cursor.fetchOffset + ": " + e.getMessage(),
-                                "seek past the batches to continue"),
-                        true);
+                cursor.position.fail(Errors.local(
+                        ErrorCode.DATA_LOSS,
+                        "CORRUPT_MESSAGE",
+                        "partition " + cursor.partition + ": received damaged batches after offset " + from + ": "
+                                + e.getMessage(),
+                        "seek past the batches to continue"));
                 return;
             }
+            cursor.pause.reset();
         }
-        if (message.error() == null) {
-            cursor.knownEpoch.accepted();
-            cursor.isProvisional = false;
-            cursor.skipTo(message.nextOffset());
-        }
+        cursor.missingSinceNanos = 0;
+        cursor.knownEpoch.accepted();
+        cursor.prefetch.skipTo(message.nextOffset(), message.offsets().previousEpoch());
     }
 
     private void lose(SubscribeCall stream, ErrorDetails error) {
@@ -251,17 +294,15 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
         long now = System.nanoTime();
         log.debug("the stream from node {} failed, and the consumer will reconnect: {}", stream.node, error.message());
         counts.reconnects.increment();
-        if (stream.cursors().stream().anyMatch(cursor -> (cursor.failures + 1) % FAILURES_PER_WARNING == 0)) {
+        if (stream.cursors().stream().anyMatch(cursor -> (cursor.pause.failures() + 1) % FAILURES_PER_WARNING == 0)) {
             ErrorDetails explained = context.cluster().explain(stream.node, error);
             log.warn("{}; the consumer keeps retrying", Errors.withHint(explained));
         }
         for (PartitionCursor cursor : stream.cursors()) {
-            cursor.lost();
-            cursor.stale = true;
             cursor.follower = 0;
-            cursor.backOff(now);
+            cursor.retryLater(now);
             if (error.cause() instanceof LinkageError) { // A class path problem would fail the next stream too.
-                cursor.fail(error, false);
+                cursor.position.failOnce(error);
             }
         }
     }
@@ -273,17 +314,17 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
     }
 
     private void refused(PartitionCursor cursor, int node, ErrorDetails error, long now) {
-        cursor.backOff(now);
-        int preferred = preferredReplica(error);
+        cursor.pause.failed(now);
+        int preferred = (int) number(error, "preferredReadReplica", 0);
         if (cursor.follower != 0 || preferred != 0) {
             reroute(cursor, preferred, error);
         } else if (error.reason().equals("OFFSET_OUT_OF_RANGE")) {
-            if (!cursor.hasFetched()) {
-                positions.findNearest(cursor, error);
+            if (cursor.prefetch.isEmpty()) { // Otherwise the prefetched records are returned first.
+                cursor.position.outOfRange(error);
             }
         } else if (error.reason().equals("LOG_TRUNCATED")) {
-            if (!cursor.hasFetched()) {
-                truncated(cursor, error);
+            if (cursor.prefetch.isEmpty()) {
+                truncated(cursor.position, error);
             }
         } else if (error.retriable()) {
             if (error.reason().equals("KAFKA_STORAGE_ERROR") && !error.message().equals(cursor.storageError)) {
@@ -299,10 +340,10 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
             if (leader != 0 && leader != node) {
                 cursor.retryNow();
             } else {
-                cursor.stale = true;
+                cursor.link = new Idle(true);
             }
         } else {
-            cursor.fail(error, false);
+            cursor.position.failOnce(error);
         }
     }
 
@@ -324,78 +365,46 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
         cursor.retryNow();
     }
 
-    private static int preferredReplica(ErrorDetails error) {
-        try {
-            return Integer.parseInt(error.metadata().getOrDefault("preferredReadReplica", "0"));
-        } catch (NumberFormatException e) {
-            return 0;
+    private static long number(ErrorDetails error, String key, long absent) {
+        String text = error.metadata().getOrDefault(key, "");
+        return text.matches("\\d{1,18}") ? Long.parseLong(text) : absent;
+    }
+
+    private static void truncated(PartitionPosition position, ErrorDetails error) {
+        long end = number(error, "endOffset", -1);
+        if (end < 0) {
+            position.fail(error);
+        } else {
+            position.truncated(end, (int) number(error, "previousEpoch", 0), error);
         }
     }
 
-    /** Handles the truncation of records that were already read (P32). It always fails the cursor or logs a warning. */
-    private void truncated(PartitionCursor cursor, ErrorDetails error) {
-        if (settings.outOfRange() == OutOfRange.FAIL) {
-            cursor.fail(error, true);
-            return;
-        }
-        long end;
-        try {
-            end = Long.parseLong(error.metadata().getOrDefault("endOffset", ""));
-        } catch (NumberFormatException e) {
-            cursor.fail(error, true);
-            return;
-        }
-        log.warn(
-                "partition {}: the log was truncated, continuing at offset {} instead of {}: {}",
-                cursor.partition,
-                end,
-                cursor.position,
-                error.message());
-        cursor.resolved(Math.min(end, cursor.position));
-    }
-
-    /** Handles a topic that was deleted and recreated, in which the old position is meaningless. */
-    private void replaced(PartitionCursor cursor) {
-        String what = "partition " + cursor.partition + ": the topic was deleted and recreated, and position "
-                + cursor.position + " belongs to the old topic";
-        if (settings.outOfRange() == OutOfRange.FAIL) {
-            cursor.fail(
-                    Errors.local(ErrorCode.NOT_FOUND, "UNKNOWN_TOPIC_ID", what, "seek to a position in the new topic"),
-                    true);
-            return;
-        }
-        log.warn("{}: continuing at the beginning of the new topic", what);
-        counts.buffered.add(-cursor.seek(Start.EARLIEST));
-        wake();
-    }
-
-    private void subscribe(PartitionCursor cursor, int share, long now) {
+    private void subscribe(PartitionCursor cursor, boolean isStale, long now) {
         Cluster cluster = context.cluster();
         cluster.follow(this, cursor.partition.topic());
         TopicMetadata topic = cluster.known(cursor.partition.topic());
-        if (topic == null || cursor.stale) {
+        if (topic == null || isStale) {
             refresh(cursor);
+            return;
+        }
+        if (!cursor.position.belongsTo(topic.getTopicId())) {
+            cursor.retryLater(now);
+            // The prefetched records of the old topic are returned first.
+            if (cursor.prefetch.isEmpty() && cursor.position.topicReplaced()) {
+                wake();
+            }
             return;
         }
         PartitionMetadata partition = TopicViews.partition(topic, cursor.partition.partition());
         if (partition == null) {
-            cursor.stale = true;
-            cursor.backOff(now);
-            cursor.fail(noPartition(cursor, topic), false);
-            return;
-        }
-        if (cursor.topicId != null && !cursor.topicId.equals(topic.getTopicId())) {
-            if (!cursor.hasFetched()) {
-                replaced(cursor);
-            } // Otherwise the prefetched records of the old topic are returned first.
+            missing(cursor, noPartition(cursor, topic), now);
             return;
         }
         int node = cursor.follower == 0 ? partition.getLeader() : cursor.follower;
         NodeAddress address = cluster.address(node);
         if (address == null) {
             cursor.follower = 0;
-            cursor.stale = true;
-            cursor.backOff(now);
+            cursor.retryLater(now);
             return;
         }
         SubscribeCall stream = streams.get(node);
@@ -405,20 +414,21 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
             stream.open(context.connections());
         }
         if (stream.isThrottled()) {
-            cursor.retryAtNanos = stream.throttledUntilNanos();
+            cursor.pause.extendTo(stream.throttledUntilNanos());
             return;
         }
-        cursor.topicId = topic.getTopicId();
         int number = ++lastSubscription;
-        long credit = cursor.subscribed(stream, number, Math.max(1, settings.prefetchBytes() / share));
+        long credit = cursor.prefetch.initialCredit(Math.max(1, settings.prefetchBytes() / cursors.size()));
+        Position from = cursor.prefetch.end();
+        cursor.link = new Subscribed(stream, number);
         stream.add(
                 cursor,
                 AddPartition.newBuilder()
                         .setSubscription(number)
                         .setTopicId(topic.getTopicId())
                         .setPartition(cursor.partition.partition())
-                        .setOffset(cursor.fetchOffset)
-                        .setLastReadEpoch(cursor.lastFetchedEpoch)
+                        .setOffset(from.offset())
+                        .setLastReadEpoch(from.leaderEpoch())
                         .setCurrentLeaderEpoch(cursor.knownEpoch.choose(partition.getLeaderEpoch())) // P32
                         .setIsolation(
                                 settings.readsCommitted()
@@ -431,34 +441,33 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
     }
 
     private void refresh(PartitionCursor cursor) {
-        cursor.requesting = true;
-        int generation = cursor.generation;
+        cursor.link = new Refreshing();
         context.cluster()
                 .refresh(cursor.partition.topic())
                 .whenComplete((topic, failure) -> inbox.add(() -> {
-                    if (cursor.generation != generation) {
-                        return;
-                    }
-                    cursor.requesting = false;
                     long now = System.nanoTime();
                     if (topic == null) {
-                        positions.failed(cursor, failure, now);
+                        cursor.retryLater(now);
+                        ErrorDetails thrown = finder.toThrow(cursor.partition, failure);
+                        if (thrown != null) {
+                            cursor.position.failOnce(thrown);
+                        }
                     } else if (topic.hasError()) {
                         missing(cursor, Errors.of(topic.getError()), now);
                     } else {
-                        cursor.stale = false;
-                        cursor.missingSinceNanos = 0;
+                        cursor.link = new Idle(false);
                     }
                 }));
     }
 
+    /** A new topic or partition takes a moment to reach every node. */
     private void missing(PartitionCursor cursor, ErrorDetails error, long now) {
-        cursor.backOff(now);
+        cursor.retryLater(now);
         if (cursor.missingSinceNanos == 0) {
             cursor.missingSinceNanos = now;
         }
         if (!error.retriable() || now - cursor.missingSinceNanos >= Cluster.UNKNOWN_TOPIC_GRACE.toNanos()) {
-            cursor.fail(error, false);
+            cursor.position.failOnce(error);
         }
     }
 

@@ -58,18 +58,23 @@ public final class ListenerInvoker<K, V> {
         Tracing.ProcessSpan trace(ConsumerRecord<?, ?> record);
     }
 
-    /** @param deadLetters null if there is no dead-letter topic */
+    /**
+     * @param finish lets commits pass the record
+     * @param deadLetters null if there is no dead-letter topic
+     */
     Lanes.Work work(
             ConsumerRecord<byte[], byte[]> record,
-            OffsetTracker progress,
+            RunningCalls calls,
+            Runnable finish,
             @Nullable DeadLetters deadLetters,
             Owner owner) {
-        return new Delivery(record, progress, deadLetters, owner);
+        return new Delivery(record, calls, finish, deadLetters, owner);
     }
 
     private final class Delivery implements Lanes.Work {
         private final ConsumerRecord<byte[], byte[]> record;
-        private final OffsetTracker progress;
+        private final RunningCalls calls;
+        private final Runnable finish;
         private final @Nullable DeadLetters deadLetters;
         private final Owner owner;
         private int attempts;
@@ -79,11 +84,13 @@ public final class ListenerInvoker<K, V> {
 
         Delivery(
                 ConsumerRecord<byte[], byte[]> record,
-                OffsetTracker progress,
+                RunningCalls calls,
+                Runnable finish,
                 @Nullable DeadLetters deadLetters,
                 Owner owner) {
             this.record = record;
-            this.progress = progress;
+            this.calls = calls;
+            this.finish = finish;
             this.deadLetters = deadLetters;
             this.owner = owner;
         }
@@ -91,11 +98,11 @@ public final class ListenerInvoker<K, V> {
         @Override
         public long attempt() {
             long pause = FINISHED;
-            if (progress.begin()) {
+            if (calls.begin()) {
                 try {
                     pause = finalFailure == null ? handle() : giveUp(finalFailure);
                 } finally {
-                    progress.end();
+                    calls.end();
                 }
             }
             if (pause == FINISHED) {
@@ -119,7 +126,7 @@ public final class ListenerInvoker<K, V> {
                 }
                 listener.onRecord(decoded);
                 done.increment();
-                progress.done(record.offset());
+                finish.run();
                 return FINISHED;
             } catch (Throwable e) { // The retry policy also applies to an Error from the listener.
                 span.failed(e);
@@ -135,12 +142,12 @@ public final class ListenerInvoker<K, V> {
 
         private long giveUp(Throwable error) {
             finalFailure = error;
-            if (progress.isAbandoned()) { // The partition's next owner reads the record again.
+            if (calls.isAbandoned()) { // The partition's next owner reads the record again.
                 return FINISHED;
             }
             DeadLetters letters = deadLetters;
             if (retry.then() == Retry.Then.STOP || (letters == null && retry.then() == Retry.Then.DEAD_LETTER)) {
-                progress.abandon(); // No later record may start while the subscription ends.
+                calls.abandon(); // No later record may start while the subscription ends.
                 owner.failed(error);
                 return FINISHED;
             }
@@ -167,7 +174,7 @@ public final class ListenerInvoker<K, V> {
                         error.toString());
                 deadLettered.increment();
             }
-            progress.done(record.offset());
+            finish.run();
             return FINISHED;
         }
 

@@ -4,7 +4,6 @@ package io.varve.client.internal.listen;
 import io.varve.client.Consumer;
 import io.varve.client.ConsumerRecord;
 import io.varve.client.Listen;
-import io.varve.client.OffsetAndMetadata;
 import io.varve.client.Order;
 import io.varve.client.Producer;
 import io.varve.client.Retry;
@@ -20,6 +19,7 @@ import io.varve.client.internal.ConsumerSettings;
 import io.varve.client.internal.Daemons;
 import io.varve.client.internal.MembershipSettings;
 import io.varve.client.internal.consume.StreamConsumer;
+import io.varve.client.internal.position.RecordsInProgress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,6 +27,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -62,11 +63,8 @@ public final class ListeningSubscription extends PollingSubscription implements 
     /** Above this number of records in flight, the partitions are paused, because another poll could exceed the limit. */
     private final int enoughInFlight;
 
-    private final Map<TopicPartition, OffsetTracker> progress = new HashMap<>();
-    private final Map<TopicPartition, Long> committed = new HashMap<>();
+    private final Map<TopicPartition, RunningCalls> calls = new HashMap<>();
     private final List<Handover> handovers = new ArrayList<>();
-    private CompletableFuture<Void> committing = CompletableFuture.completedFuture(null);
-    private long commitAtNanos = System.nanoTime();
 
     // Shared with other threads.
     private final AtomicInteger inFlight = new AtomicInteger();
@@ -110,7 +108,8 @@ public final class ListeningSubscription extends PollingSubscription implements 
                         perPoll,
                         settings.prefetchBytes(),
                         settings.isolation(),
-                        new MembershipSettings(member.id(), member.instanceId(), false, member.maxPollInterval())),
+                        new MembershipSettings(
+                                member.id(), member.instanceId(), options.commitEvery(), member.maxPollInterval())),
                 Serde.bytes(),
                 Serde.bytes()));
         this.deadLetters = options.onError().then() == Retry.Then.DEAD_LETTER
@@ -146,7 +145,9 @@ public final class ListeningSubscription extends PollingSubscription implements 
             while (!closing) {
                 hold();
                 poll();
-                commit();
+                if (paused && inFlight.get() == 0 && !drains.isEmpty() && commitNow()) {
+                    completeDrains();
+                }
             }
         } catch (Throwable e) { // Errors are included, because the application waits for the end.
             failed(e);
@@ -158,18 +159,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
     private void poll() {
         try {
             long most = Math.max(1, Math.min(options.commitEvery().toMillis(), LONGEST_POLL_MS));
-            for (ConsumerRecord<byte[], byte[]> record :
-                    consumer.poll(Duration.ofMillis(most), options.concurrency() > 1)) {
-                OffsetTracker of = progress.computeIfAbsent(record.topicPartition(), p -> new OffsetTracker());
-                of.handedOut(record.offset());
-                inFlight.incrementAndGet();
-                lanes.add(lane(record), handler.work(record, of, deadLetters, this));
-            }
-            // A group that stayed before markers or aborted records would seem to have lost records when retention
-            // deletes them.
-            consumer.positions()
-                    .forEach((partition, position) -> progress.computeIfAbsent(partition, p -> new OffsetTracker())
-                            .passed(position.offset()));
+            consumer.take(Duration.ofMillis(most), options.concurrency() > 1).forEach(this::dispatch);
         } catch (WakeupException e) {
             log.trace("the poll was woken up", e);
         } catch (VarveException e) {
@@ -177,6 +167,18 @@ public final class ListeningSubscription extends PollingSubscription implements 
                 throw e;
             }
             log.warn("group {}: the subscription is stalled and keeps retrying: {}", group, e.getMessage());
+        }
+    }
+
+    private void dispatch(TopicPartition partition, List<ConsumerRecord<byte[], byte[]>> records) {
+        RunningCalls running = calls.computeIfAbsent(
+                partition, p -> new RunningCalls(consumer.core().get(p)));
+        RecordsInProgress progress = running.position.lastReturned();
+        inFlight.addAndGet(records.size());
+        for (int i = 0; i < records.size(); i++) {
+            int index = i;
+            ConsumerRecord<byte[], byte[]> record = records.get(i);
+            lanes.add(lane(record), handler.work(record, running, () -> progress.finish(index), deadLetters, this));
         }
     }
 
@@ -198,48 +200,16 @@ public final class ListeningSubscription extends PollingSubscription implements 
         applyHold(before);
     }
 
-    private void commit() {
-        if (paused && inFlight.get() == 0 && !drains.isEmpty()) {
-            if (commitNow(OffsetTracker.positions(progress))) {
-                completeDrains();
-            }
-        } else if (System.nanoTime() - commitAtNanos >= 0 && committing.isDone()) {
-            if (committing.isCompletedExceptionally()) {
-                committed.clear(); // Otherwise the commit is not retried until another record is done.
-            }
-            commitAtNanos = System.nanoTime() + options.commitEvery().toNanos();
-            Map<TopicPartition, OffsetAndMetadata> moved = moved();
-            if (!moved.isEmpty()) {
-                moved.forEach((partition, position) -> committed.put(partition, position.offset()));
-                committing = consumer.commitAsync(moved);
-                var unused = committing.exceptionally(e -> {
-                    warnOfCommit(e);
-                    return null;
-                });
-            }
-        }
-    }
-
     /** Commits synchronously, and returns whether that succeeded. */
-    private boolean commitNow(Map<TopicPartition, OffsetAndMetadata> positions) {
+    private boolean commitNow() {
         try {
-            consumer.commit(positions);
-            positions.forEach((partition, position) -> committed.put(partition, position.offset()));
+            consumer.commitProgress();
             return true;
         } catch (VarveException e) {
-            warnOfCommit(e);
+            log.warn(
+                    "group {}: the offset commit failed, so records may be processed twice: {}", group, e.getMessage());
             return false;
         }
-    }
-
-    private void warnOfCommit(Throwable e) {
-        log.warn("group {}: the offset commit failed, so records may be processed twice: {}", group, e.getMessage());
-    }
-
-    private Map<TopicPartition, OffsetAndMetadata> moved() {
-        Map<TopicPartition, OffsetAndMetadata> moved = OffsetTracker.positions(progress);
-        moved.entrySet().removeIf(e -> e.getValue().offset() == committed.getOrDefault(e.getKey(), -1L));
-        return moved;
     }
 
     /** The next owner would repeat the running calls, so it waits for them, for almost as long as the group allows. */
@@ -248,11 +218,11 @@ public final class ListeningSubscription extends PollingSubscription implements 
         Handover handover = handOver(partitions);
         if (closing) {
             finishHandovers();
-            commitNow(handover.lastOffsets.join());
+            commitNow();
             return;
         }
-        consumer.releaseAfter(handover.lastOffsets);
-        if (!handover.lastOffsets.isDone()) {
+        consumer.releaseAfter(handover.ended);
+        if (!handover.ended.isDone()) {
             Duration maxPollInterval = consumer.maxPollInterval();
             long waitMs = maxPollInterval.toMillis() / 10 * 9; // The commit needs the rest.
             String limit = "within " + waitMs + " ms of the partition's revocation; set a maxPollInterval above "
@@ -263,28 +233,24 @@ public final class ListeningSubscription extends PollingSubscription implements 
 
     @Override
     public void onLost(Collection<TopicPartition> partitions) {
-        take(partitions).values().forEach(OffsetTracker::abandon);
+        take(partitions).forEach(RunningCalls::abandon);
     }
 
     private Handover handOver(Collection<TopicPartition> partitions) {
         Handover handover = new Handover(group, take(partitions));
-        handovers.removeIf(earlier -> earlier.lastOffsets.isDone());
+        handovers.removeIf(earlier -> earlier.ended.isDone());
         handovers.add(handover);
         return handover;
     }
 
-    private Map<TopicPartition, OffsetTracker> take(Collection<TopicPartition> partitions) {
-        Map<TopicPartition, OffsetTracker> taken = new HashMap<>(progress);
-        taken.keySet().retainAll(partitions);
-        progress.keySet().removeAll(partitions);
-        committed.keySet().removeAll(partitions);
-        return taken;
+    private List<RunningCalls> take(Collection<TopicPartition> partitions) {
+        return partitions.stream().map(calls::remove).filter(Objects::nonNull).toList();
     }
 
     /** Waits for the running calls when the subscription closes. */
     private void finishHandovers() {
         CompletableFuture.allOf(
-                        handovers.stream().map(handover -> handover.lastOffsets).toArray(CompletableFuture<?>[]::new))
+                        handovers.stream().map(handover -> handover.ended).toArray(CompletableFuture<?>[]::new))
                 .completeOnTimeout(null, LISTENER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .join();
         String limit = "within " + LISTENER_TIMEOUT.toMillis() + " ms of the close; call drain before close";
@@ -294,7 +260,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
 
     private void end() {
         try {
-            if (progress.isEmpty()) { // Otherwise the close revokes partitions, and waits for all calls together.
+            if (calls.isEmpty()) { // Otherwise the close revokes partitions, and waits for all calls together.
                 finishHandovers();
             }
             consumer.close();

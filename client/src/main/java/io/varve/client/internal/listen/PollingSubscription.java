@@ -123,11 +123,10 @@ abstract class PollingSubscription implements Subscription, RebalanceListener {
         closing = true;
         consumer().wakeup();
         if (!isInside()) {
-            try {
-                thread().join(CLOSE_TIMEOUT.toMillis());
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
+            // Unlike Thread.join, this also waits on an interrupted thread, whose next step may be to close the client.
+            ended.exceptionally(failure -> null)
+                    .completeOnTimeout(null, CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                    .join();
         }
     }
 }

@@ -3,7 +3,6 @@ package io.varve.client.internal.listen;
 
 import io.varve.client.Consumer;
 import io.varve.client.ConsumerRecord;
-import io.varve.client.ConsumerRecords;
 import io.varve.client.ErrorCode;
 import io.varve.client.ErrorDetails;
 import io.varve.client.OffsetAndMetadata;
@@ -20,6 +19,8 @@ import io.varve.client.internal.Backoff;
 import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.Exceptions;
 import io.varve.client.internal.consume.StreamConsumer;
+import io.varve.client.internal.position.Commit;
+import io.varve.client.internal.position.RecordsInProgress;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -35,8 +36,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Consumes, transforms and produces on one thread, and commits output and offsets in one transaction (I37). Between
- * polls, every record before the consumer's positions is either committed or has its output in the open transaction.
+ * Consumes, transforms and produces on one thread, and commits output and offsets in one transaction (I37). A
+ * record is finished when its output is in the open transaction, and an abort rewinds to the last commit.
  * <i>Thread-safe</i>; fields without a comment belong to that thread.
  */
 public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscription {
@@ -78,11 +79,6 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
     /** Set if the open transaction has one of those records, and that record alone has exceeded a limit. */
     private @Nullable ErrorDetails tooSlow;
 
-    /** The first uncommitted record of each partition that has one. Unlike the group's offsets, it always exists. */
-    private final Map<TopicPartition, Long> rewindTo = new HashMap<>();
-
-    private final Map<TopicPartition, OffsetAndMetadata> committed = new HashMap<>();
-
     // Shared with other threads.
     private final AtomicInteger uncommitted = new AtomicInteger();
     private final AtomicLong done = new AtomicLong();
@@ -113,6 +109,8 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
         context.opened(this, group);
         context.disown(consumer);
         context.disown(producer);
+        // A delayed copy of a plain commit could undo the offsets of a later transaction.
+        consumer.commitNoStarts();
         thread.start();
     }
 
@@ -143,10 +141,10 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
             return;
         }
         boolean draining = paused && !drains.isEmpty();
-        if (!draining && System.nanoTime() - commitAtNanos < 0) {
+        if (!draining && !consumer.core().hasUnstoredStart() && System.nanoTime() - commitAtNanos < 0) {
             return;
         }
-        if (!commit(Map.of())) {
+        if (!commit()) {
             pauseAfterFailure();
         } else if (draining) {
             completeDrains();
@@ -159,9 +157,10 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
         applyHold(before);
     }
 
-    private ConsumerRecords<K, V> poll() {
+    private Map<TopicPartition, List<ConsumerRecord<K, V>>> poll() {
         try {
-            return consumer.poll(transaction == null ? IDLE_POLL : Duration.ofNanos(commitAtNanos - System.nanoTime()));
+            return consumer.take(
+                    transaction == null ? IDLE_POLL : Duration.ofNanos(commitAtNanos - System.nanoTime()), false);
         } catch (WakeupException e) {
             log.trace("the poll was woken up", e);
         } catch (VarveException e) {
@@ -170,31 +169,25 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
             }
             log.warn("group {}: the subscription is stalled and keeps retrying: {}", group, e.getMessage());
         }
-        return new ConsumerRecords<>(Map.of());
+        return Map.of();
     }
 
     /** Stops early for a rebalance or a close, and rewinds the consumer. Returns false after a failure. */
-    private boolean transform(ConsumerRecords<K, V> records) throws Exception {
-        Map<TopicPartition, Long> unprocessed = new HashMap<>();
-        for (TopicPartition partition : records.partitions()) {
-            unprocessed.put(partition, records.records(partition).get(0).offset());
-        }
-        unprocessed.forEach(rewindTo::putIfAbsent);
+    private boolean transform(Map<TopicPartition, List<ConsumerRecord<K, V>>> records) throws Exception {
         progressAtNanos = System.nanoTime() + PROGRESS_INTERVAL_NANOS;
-        for (TopicPartition partition : records.partitions()) {
-            for (ConsumerRecord<K, V> record : records.records(partition)) {
+        for (var partition : records.entrySet()) {
+            RecordsInProgress progress = consumer.core().get(partition.getKey()).lastReturned();
+            int index = 0;
+            for (ConsumerRecord<K, V> record : partition.getValue()) {
                 long now = System.nanoTime();
                 boolean stops = closing || isRebalancing(now);
                 // A slow transformer commits within one poll's records, or its transaction would time out.
-                if (transaction != null && (stops || now - commitAtNanos >= 0)) {
-                    unprocessed.put(partition, record.offset());
-                    if (!commit(unprocessed)) {
-                        return false;
-                    }
+                if (transaction != null && (stops || now - commitAtNanos >= 0) && !commit()) {
+                    return false;
                 }
                 Transaction<OK, OV> open = stops ? null : begin();
                 if (open == null) {
-                    rewind();
+                    consumer.core().rewind();
                     return stops;
                 }
                 if (singleRecords > 0) {
@@ -202,9 +195,9 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
                 } else {
                     callTransformer(record, open);
                 }
+                progress.finish(index++);
                 uncommitted.incrementAndGet();
             }
-            unprocessed.remove(partition);
         }
         return true;
     }
@@ -276,22 +269,20 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
         return transaction;
     }
 
-    /**
-     * Commits the output so far with the consumer's positions. If that fails, it aborts, rewinds and returns false.
-     *
-     * @param unprocessed the first record of each partition that was polled but not transformed
-     */
-    private boolean commit(Map<TopicPartition, Long> unprocessed) {
-        Map<TopicPartition, OffsetAndMetadata> offsets = consumer.positions();
-        unprocessed.forEach((partition, offset) -> offsets.replace(partition, OffsetAndMetadata.of(offset)));
-        offsets.entrySet().removeAll(committed.entrySet());
-        if (transaction == null && offsets.isEmpty()) {
+    /** Commits the output so far with the positions after its input. If that fails, it aborts, rewinds and returns false. */
+    private boolean commit() {
+        Commit progress = consumer.core().commitProgress();
+        if (transaction == null && progress.isEmpty()) {
             return true;
         }
         Transaction<OK, OV> open = begin();
         if (open == null) {
             return false;
         }
+        Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
+        progress.positions()
+                .forEach((partition, position) ->
+                        offsets.put(partition, new OffsetAndMetadata(position.offset(), position.leaderEpoch(), "")));
         try {
             open.commitOffsets(offsets, consumer.groupMetadata());
             commitUntilKnown(open);
@@ -308,9 +299,7 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
             return false;
         }
         transaction = null;
-        committed.putAll(offsets);
-        rewindTo.clear();
-        rewindTo.putAll(unprocessed);
+        progress.stored();
         singleRecords = Math.max(0, singleRecords - uncommitted.get());
         done.addAndGet(uncommitted.getAndSet(0));
         failuresInARow = 0;
@@ -338,7 +327,7 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
         Transaction<OK, OV> open = transaction;
         transaction = null;
         retries.addAndGet(uncommitted.getAndSet(0));
-        rewind();
+        consumer.core().rewind();
         try {
             if (open != null) {
                 open.close();
@@ -346,12 +335,6 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
         } catch (VarveException e) {
             survive(e, "the abort failed, and will be repeated before the next transaction");
         }
-    }
-
-    private void rewind() {
-        rewindTo.keySet().retainAll(consumer.assignment());
-        rewindTo.forEach(consumer::seek);
-        rewindTo.clear();
     }
 
     /** Logs a failure that a later transaction may not have, and throws any other. */
@@ -380,14 +363,12 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
     @Override
     public void onRevoked(Collection<TopicPartition> partitions) {
         if (failure == null) {
-            commit(Map.of());
+            commit();
         }
-        committed.keySet().removeAll(partitions);
     }
 
     @Override
     public void onLost(Collection<TopicPartition> partitions) {
-        committed.keySet().removeAll(partitions);
         if (failure == null) {
             abortAndRewind();
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.send;
 
+import com.google.protobuf.ByteString;
 import io.grpc.MethodDescriptor;
 import io.varve.client.ConsumerGroupMetadata;
 import io.varve.client.ErrorCode;
@@ -12,6 +13,7 @@ import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.Errors;
 import io.varve.client.internal.TransactionSettings;
 import io.varve.client.internal.producer.TransactionErrors;
+import io.varve.proto.Uuids;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommitOffsetsResponse;
 import io.varve.proto.v1.CommittedOffset;
@@ -125,11 +127,16 @@ final class TransactionCalls {
                 .setProducerEpoch(epoch);
         offsets.forEach((partition, offset) -> request.addOffsetsBuilder()
                 .setTopic(partition.topic())
+                .setTopicId(topicId(group.topicIds().get(partition)))
                 .setPartition(partition.partition())
                 .setOffset(offset.offset())
                 .setLeaderEpoch(offset.leaderEpoch())
                 .setMetadata(offset.metadata()));
         return request.build();
+    }
+
+    private static ByteString topicId(@Nullable String text) {
+        return text == null ? ByteString.EMPTY : Uuids.toBytes(Uuids.fromText(text));
     }
 
     /**
@@ -191,10 +198,20 @@ final class TransactionCalls {
         private @Nullable ErrorDetails firstError(CommitOffsetsResponse answer) {
             for (CommittedOffset offset : answer.getResultsList()) {
                 if (offset.hasError()) {
-                    return Errors.of(offset.getError());
+                    ErrorDetails error = Errors.of(offset.getError());
+                    return error.reason().startsWith("UNKNOWN_TOPIC_") ? deletedInput(error) : error;
                 }
             }
             return null;
+        }
+
+        /** Unlike a missing output topic, this does not recur: the group revokes the partition. */
+        private ErrorDetails deletedInput(ErrorDetails error) {
+            return Errors.local(
+                    ErrorCode.ABORTED,
+                    "TRANSACTION_ABORTABLE",
+                    "the offsets of group " + request.getGroup() + " cannot be committed: " + error.message(),
+                    "abort the transaction, and poll again");
         }
     }
 }

@@ -4,12 +4,16 @@ package io.varve.client.internal.consume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.Unpooled;
+import io.varve.client.OutOfRange;
 import io.varve.client.Serde;
 import io.varve.client.Start;
 import io.varve.client.TopicPartition;
+import io.varve.client.internal.position.ReaderCore;
+import io.varve.client.internal.position.ReaderPort;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
+import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -23,14 +27,21 @@ class RecordDecoderTest {
         var records = decoder.take(cursors, 30, true);
 
         assertThat(cursors.stream()
-                        .map(cursor -> records.records(cursor.partition).size()))
+                        .map(cursor -> records.getOrDefault(cursor.partition, List.of())
+                                .size()))
                 .containsExactly(14, 2, 0, 14);
-        cursors.forEach(PartitionCursor::drop);
+        cursors.forEach(PartitionCursor::reset);
     }
 
-    private static PartitionCursor cursor(int partition, int records) {
-        PartitionCursor cursor = new PartitionCursor(TopicPartition.of("t", partition), Start.EARLIEST, false);
-        cursor.resolved(0);
+    static PartitionCursor cursor(int partition, int records) {
+        var port = (ReaderPort) Proxy.newProxyInstance(
+                ReaderPort.class.getClassLoader(),
+                new Class<?>[] {ReaderPort.class},
+                (proxy, method, arguments) -> null);
+        var core = new ReaderCore(new ReaderCore.Settings("", Start.NONE, OutOfRange.FAIL), port);
+        PartitionCursor cursor =
+                new PartitionCursor(core.assign(TopicPartition.of("t", partition), null), new ConsumerCounts());
+        cursor.position.seek(Start.offset(0));
         if (records > 0) {
             BatchBuilder builder = new BatchBuilder(BatchCodec.NONE, 4096);
             for (int i = 0; i < records; i++) {
@@ -38,7 +49,7 @@ class RecordDecoderTest {
             }
             ByteBuffer batch = builder.build();
             BatchHeader.assign(batch, 0, 0, 1);
-            cursor.add(Unpooled.wrappedBuffer(batch));
+            cursor.prefetch.add(Unpooled.wrappedBuffer(batch));
         }
         return cursor;
     }
