@@ -133,6 +133,13 @@
     <!-- Their tests detect the planted bugs in code that the simulator does not run. -->
     <dependency>
       <groupId>io.varve</groupId>
+      <artifactId>varve-client</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.varve</groupId>
       <artifactId>varve-storage</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>

@@ -22,7 +22,11 @@ import java.util.concurrent.CompletableFuture;
  * {@link VarveException#outcome()} states whether the record may have been stored nevertheless. Futures and callbacks
  * complete exactly once, in order within each partition, on the producer's callback thread, which runs only application
  * code. A record that is rejected before it joins a batch, for example because it cannot be serialized, fails out of
- * order, and its future may already have failed when {@code send} returns.
+ * order, and its future may already have failed when {@code send} returns. {@link #close()} throws a failure that the
+ * application has not taken from its future.
+ *
+ * <p>If a topic is recreated, the records that the deleted topic cannot have stored go to the new one, by its number of
+ * partitions. When the JVM exits, a producer that is still open sends its pending records within the delivery timeout.
  *
  * <p><i>Thread-safe.</i> Several threads can share one producer.
  */
@@ -94,7 +98,7 @@ public interface Producer<K, V> extends AutoCloseable {
 
     /**
      * Sends all buffered records without lingering, and blocks until every record that was sent before this call has
-     * succeeded or failed. Failures are reported through the records' futures and callbacks, not by this method.
+     * succeeded or failed. Failures are reported through the records' futures and callbacks, or by {@link #close()}.
      *
      * @throws IllegalStateException if the method is called from a send callback
      */
@@ -122,6 +126,11 @@ public interface Producer<K, V> extends AutoCloseable {
      *
      * <p>With {@link Acks#NONE}, the method waits until the nodes have read everything that was sent, so closing loses
      * records only if a connection fails or the timeout expires.
+     *
+     * <p>The method also waits inside a callback and on an interrupted thread, which stays interrupted.
+     *
+     * @throws VarveException after closing, if a record has failed and the application has neither read the failure
+     *     from its future nor attached a handler. {@code thenAccept} is no handler. Records with a callback and those of transactions do not count
      */
     void close(Duration timeout);
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client;
 
-import java.nio.charset.StandardCharsets;
+import io.varve.client.internal.StringSerde;
 
 /**
  * A serializer and deserializer for keys or values. A serde never receives null: the client passes null keys and values
@@ -30,18 +30,11 @@ public interface Serde<T> {
         };
     }
 
-    /** Returns a serde for UTF-8 strings. Malformed input is decoded as replacement characters. */
+    /**
+     * Returns a serde for UTF-8 strings. It throws {@link io.varve.client.errors.SerializationException} for bytes that are
+     * not valid UTF-8, and for a string with an unpaired surrogate.
+     */
     static Serde<String> string() {
-        return new Serde<>() {
-            @Override
-            public byte[] serialize(String topic, String value) {
-                return value.getBytes(StandardCharsets.UTF_8);
-            }
-
-            @Override
-            public String deserialize(String topic, byte[] bytes) {
-                return new String(bytes, StandardCharsets.UTF_8);
-            }
-        };
+        return new StringSerde();
     }
 }

@@ -103,7 +103,10 @@ public final class VarveClient implements AutoCloseable {
 
     /**
      * Closes the producers, consumers and subscriptions of this client, and then its connections and threads. Closing a
-     * closed client has no effect.
+     * closed client has no effect. An interrupt does not cut the closing short, and the thread stays interrupted. Inside
+     * a listener, handler or transformer, the method returns early, and the client closes once that call has returned.
+     *
+     * @throws VarveException after closing everything, if {@link Producer#close()} has thrown it
      */
     @Override
     public void close() {

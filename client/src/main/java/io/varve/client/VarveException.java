@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client;
 
+import io.varve.client.internal.SendFailures;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -68,5 +69,13 @@ public class VarveException extends RuntimeException {
             return OptionalInt.empty();
         }
         return OptionalInt.of(Integer.parseInt(text));
+    }
+
+    @Override
+    public String toString() {
+        // Wrapping an exception calls this method. Nothing else shows that allOf or thenCompose has read a failed
+        // future.
+        SendFailures.taken(this);
+        return super.toString();
     }
 }

@@ -176,7 +176,7 @@ class BufferRoomTest extends NodeFixture {
         Producer<String, String> p = producer().build();
         Filler filler = new Filler(p);
         filler.awaitWaiting();
-        p.close(Duration.ZERO);
+        assertThatThrownBy(() -> p.close(Duration.ZERO)).hasMessageContaining("the producer was closed");
         assertThat(filler.failure().reason()).isEqualTo("CLOSED");
         assertThat(filler.failure().outcome()).isEqualTo(Outcome.NOT_APPLIED);
     }

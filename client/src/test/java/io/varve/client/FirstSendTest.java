@@ -56,7 +56,7 @@ class FirstSendTest extends NodeFixture {
         var flush = CompletableFuture.runAsync(producer::flush);
 
         await().until(() -> {
-            producer.send(ProducerRecord.of("t", "later"));
+            producer.send(ProducerRecord.of("t", "later"), (stored, error) -> {});
             return flush.isDone();
         });
 

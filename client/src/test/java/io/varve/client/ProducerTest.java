@@ -229,13 +229,13 @@ class ProducerTest extends NodeFixture {
                 .deliveryTimeout(Duration.ofMillis(40))
                 .build()) {
             for (int i = 0; i < 500; i++) {
-                p.send(ProducerRecord.of("left", "k" + i, "left " + i));
-                p.send(ProducerRecord.of("right", "k" + i, "right " + i));
+                p.send(ProducerRecord.of("left", "k" + i, "left " + i), (stored, error) -> {});
+                p.send(ProducerRecord.of("right", "k" + i, "right " + i), (stored, error) -> {});
             }
             for (int i = 500; !somethingIsStored("left") || !somethingIsStored("right"); i++) {
                 // On a busy machine, every send so far may have timed out.
-                p.send(ProducerRecord.of("left", "k" + i, "left " + i));
-                p.send(ProducerRecord.of("right", "k" + i, "right " + i));
+                p.send(ProducerRecord.of("left", "k" + i, "left " + i), (stored, error) -> {});
+                p.send(ProducerRecord.of("right", "k" + i, "right " + i), (stored, error) -> {});
                 p.flush();
             }
             p.close(Duration.ofSeconds(1));
@@ -276,7 +276,7 @@ class ProducerTest extends NodeFixture {
                             .satisfies(e ->
                                     assertThatThrownBy(e::join).hasCauseInstanceOf(BufferExhaustedException.class)));
             node.onProduce(b -> Fault.NONE);
-            p.flush();
+            assertThatThrownBy(p::close).isInstanceOf(BufferExhaustedException.class);
         }
         try (Producer<String, String> p = producer()
                 .batchSize(1_000)

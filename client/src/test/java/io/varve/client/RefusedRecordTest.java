@@ -40,6 +40,7 @@ class RefusedRecordTest extends NodeFixture {
             for (int i = 0; i < 5; i++) {
                 futures.add(p.send(ProducerRecord.of("t", "key " + i, "v").timestamp(i == 3 ? 77 : 1_000)));
             }
+            assertThatThrownBy(p::close).hasMessageContaining("record 4 of 5");
         }
         for (int i = 0; i < 5; i++) {
             boolean bad = i == 3;

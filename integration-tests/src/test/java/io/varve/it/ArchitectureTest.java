@@ -16,6 +16,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
+import io.varve.client.internal.SendFailures;
 import io.varve.record.Murmur2;
 import io.varve.record.Sizes;
 import java.util.ArrayList;
@@ -404,6 +405,7 @@ class ArchitectureTest {
                 .that()
                 .resideInAPackage("io.varve.client.internal..")
                 .and(not(resideInAnyPackage(PRODUCER_CORE, MEMBER_CORE, READER_CORE, WORKER_CORE, MESSAGES)))
+                .and(not(JavaClass.Predicates.belongToAnyOf(SendFailures.class))) // The mock producer has its rule.
                 .should()
                 .onlyBeAccessed()
                 .byAnyPackage("io.varve.client..")

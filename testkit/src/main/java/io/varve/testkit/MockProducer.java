@@ -16,6 +16,7 @@ import io.varve.client.Transaction;
 import io.varve.client.VarveException;
 import io.varve.client.errors.InvalidRequestException;
 import io.varve.client.errors.SerializationException;
+import io.varve.client.internal.SendFailures;
 import io.varve.record.Murmur2;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -41,6 +42,7 @@ import org.jspecify.annotations.Nullable;
 public final class MockProducer<K, V> implements Producer<K, V> {
     private final Serde<K> keys;
     private final Serde<V> values;
+    private final SendFailures untaken = new SendFailures();
     private final Set<Thread> inCallback = ConcurrentHashMap.newKeySet();
 
     // All guarded by this.
@@ -225,7 +227,7 @@ public final class MockProducer<K, V> implements Producer<K, V> {
             return sends.get(sends.size() - 1).outcome();
         } catch (VarveException e) {
             failed += append.records().size();
-            return CompletableFuture.failedFuture(e);
+            return failedFuture(e);
         }
     }
 
@@ -250,7 +252,7 @@ public final class MockProducer<K, V> implements Producer<K, V> {
                     "a conditional append writes to one partition, but its records lead to partitions " + chosen));
         }
         return append.records().stream()
-                .map(record -> new Send<>(record, chosen.get(0), placed(record).bytes(), new CompletableFuture<>()))
+                .map(record -> new Send<>(record, chosen.get(0), placed(record).bytes(), newFuture()))
                 .toList();
     }
 
@@ -282,6 +284,17 @@ public final class MockProducer<K, V> implements Producer<K, V> {
         }
     }
 
+    /** A transaction reports the failures of its records when it commits. */
+    private CompletableFuture<RecordMetadata> newFuture() {
+        return isTransactional() ? new CompletableFuture<>() : untaken.newFuture();
+    }
+
+    private CompletableFuture<RecordMetadata> failedFuture(VarveException error) {
+        CompletableFuture<RecordMetadata> future = newFuture();
+        future.completeExceptionally(error);
+        return future;
+    }
+
     private void requireOpen() {
         if (closed) {
             throw new IllegalStateException("the producer is closed");
@@ -303,7 +316,7 @@ public final class MockProducer<K, V> implements Producer<K, V> {
             return send.outcome();
         } catch (VarveException e) {
             failed(e);
-            return CompletableFuture.failedFuture(e);
+            return failedFuture(e);
         }
     }
 
@@ -341,10 +354,7 @@ public final class MockProducer<K, V> implements Producer<K, V> {
                     "partition " + partition + " among the " + count + " partitions of topic " + record.topic());
         }
         return new Send<>(
-                record,
-                partition,
-                (key == null ? 0 : key.length) + (value == null ? 0 : value.length),
-                new CompletableFuture<>());
+                record, partition, (key == null ? 0 : key.length) + (value == null ? 0 : value.length), newFuture());
     }
 
     private static <T> byte @Nullable [] serialized(Serde<T> serde, String topic, @Nullable T data) {
@@ -430,6 +440,7 @@ public final class MockProducer<K, V> implements Producer<K, V> {
                 waiting.stream().mapToLong(Send::bytes).sum());
     }
 
+    /** Completes the pending sends. Like a real producer, it then throws a failure that no callback or caller has taken. */
     @Override
     public void close() {
         synchronized (this) {
@@ -439,6 +450,7 @@ public final class MockProducer<K, V> implements Producer<K, V> {
             }
         }
         completeAll();
+        untaken.throwUntaken();
     }
 
     /** Closes the producer. Pending sends fail if the timeout is zero, and succeed otherwise. */

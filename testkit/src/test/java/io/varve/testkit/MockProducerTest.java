@@ -61,7 +61,7 @@ class MockProducerTest {
         producer.send(ProducerRecord.of("t", "a"), (place, failure) -> thrown.add(catchThrowable(producer::flush)));
         var held = producer.hold().send(ProducerRecord.of("t", "b"));
 
-        producer.close(Duration.ZERO);
+        assertThatThrownBy(() -> producer.close(Duration.ZERO)).hasMessageContaining("did not check its future");
 
         assertThat(thrown).singleElement().isInstanceOf(IllegalStateException.class);
         assertThat(held).isCompletedExceptionally();

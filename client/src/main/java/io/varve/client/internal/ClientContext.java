@@ -6,6 +6,8 @@ import io.varve.client.Subscription;
 import io.varve.client.Tracing;
 import io.varve.client.VarveException;
 import io.varve.client.errors.InterruptException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -18,6 +20,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The connections, metadata and threads that a client's producers, consumers and admin client share. <i>Thread-safe.</i> */
@@ -107,9 +110,7 @@ public final class ClientContext implements AutoCloseable {
         throwIfClosed();
         open.add(part);
         components.opened(part, group);
-        if (part instanceof Subscription subscription) {
-            ExitWarning.opened(subscription, group);
-        }
+        ExitHook.opened(part, group);
     }
 
     /** Leaves the closing of a component to the subscription that owns it. */
@@ -120,9 +121,7 @@ public final class ClientContext implements AutoCloseable {
     public void closed(AutoCloseable part) {
         open.remove(part);
         components.closed(part);
-        if (part instanceof Subscription subscription) {
-            ExitWarning.closed(subscription);
-        }
+        ExitHook.closed(part);
     }
 
     public void throwIfClosed() {
@@ -183,24 +182,54 @@ public final class ClientContext implements AutoCloseable {
         return t instanceof VarveException known ? known : Exceptions.of(Errors.of(t, "the call"));
     }
 
+    /** Runs a close that would wait for the calling thread on a new thread, which keeps the JVM alive. */
+    public void closeLater(Runnable close) {
+        Thread thread = new Thread(close, threadName("close"));
+        thread.setDaemon(false);
+        thread.start();
+    }
+
     @Override
     public void close() {
         closed = true;
-        // Subscriptions come first, because a listener that is still running may use one of the producers.
-        open.stream().filter(Subscription.class::isInstance).forEach(ClientContext::closePart);
-        open.stream().filter(part -> !(part instanceof Subscription)).forEach(ClientContext::closePart);
-        components.close();
-        cluster.close();
-        connections.close();
-        timer.close();
-        callbacks.shutdown();
+        Waits.despiteInterrupts(() -> close(true));
     }
 
-    private static void closePart(AutoCloseable part) {
-        try {
-            part.close();
-        } catch (Exception e) {
-            throw new IllegalStateException("could not close a producer, consumer or subscription of the client", e);
+    /** @param mayBeInside whether the caller may be a listener, handler or callback, whose component ends only after it returns */
+    private void close(boolean mayBeInside) {
+        List<RuntimeException> failures = new ArrayList<>();
+        // Subscriptions come first, because a listener that is still running may use one of the producers.
+        boolean haveEnded = closeParts(Subscription.class::isInstance, failures);
+        if (haveEnded || !mayBeInside) {
+            haveEnded = closeParts(part -> !(part instanceof Subscription), failures);
         }
+        if (haveEnded || !mayBeInside) {
+            components.close();
+            cluster.close();
+            connections.close();
+            timer.close();
+            callbacks.shutdown();
+        } else {
+            closeLater(() -> close(false));
+        }
+        if (!failures.isEmpty()) {
+            failures.stream().skip(1).forEach(failures.get(0)::addSuppressed);
+            throw failures.get(0);
+        }
+    }
+
+    /** Closes the matching components, even if one of them throws, and returns whether all have ended. */
+    private boolean closeParts(Predicate<AutoCloseable> which, List<RuntimeException> failures) {
+        for (AutoCloseable part : open.stream().filter(which).toList()) {
+            try {
+                part.close();
+            } catch (VarveException e) {
+                failures.add(e);
+            } catch (Exception e) {
+                failures.add(new IllegalStateException(
+                        "could not close a producer, consumer or subscription of the client", e));
+            }
+        }
+        return open.stream().noneMatch(which);
     }
 }

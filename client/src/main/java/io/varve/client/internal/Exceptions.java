@@ -5,6 +5,7 @@ import io.varve.client.ErrorDetails;
 import io.varve.client.VarveException;
 import io.varve.client.errors.AuthenticationException;
 import io.varve.client.errors.AuthorizationException;
+import io.varve.client.errors.BufferExhaustedException;
 import io.varve.client.errors.ConcurrentTransactionsException;
 import io.varve.client.errors.CoordinatorLoadInProgressException;
 import io.varve.client.errors.CoordinatorNotAvailableException;
@@ -150,6 +151,7 @@ public final class Exceptions {
             Map.entry("NO_OFFSET_FOR_PARTITION", NoOffsetForPartitionException::new),
             Map.entry("SUBJECT_AUTHORIZATION_FAILED", AuthorizationException::new),
             Map.entry("SCHEMA_REGISTRY_UNAVAILABLE", SchemaRegistryUnavailableException::new),
+            Map.entry("BUFFER_EXHAUSTED", BufferExhaustedException::new),
             Map.entry("SERIALIZATION", SerializationException::new));
 
     private Exceptions() {}

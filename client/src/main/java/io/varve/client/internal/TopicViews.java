@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal;
 
+import io.varve.client.internal.producer.TopicShape;
 import io.varve.client.internal.producer.TopicView;
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.PartitionMetadata;
@@ -17,7 +18,7 @@ public final class TopicViews {
 
     public static TopicView of(TopicMetadata topic) {
         if (topic.hasError()) {
-            return new TopicView(topic.getName(), null, Errors.of(topic.getError()), List.of(), 0);
+            return new TopicView(topic.getName(), null, Errors.of(topic.getError()), List.of());
         }
         TopicView.Leader[] leaders = new TopicView.Leader[topic.getPartitionsCount()];
         Arrays.fill(leaders, NO_LEADER);
@@ -26,12 +27,14 @@ public final class TopicViews {
                 leaders[p.getPartition()] = new TopicView.Leader(p.getLeader(), p.getLeaderEpoch());
             }
         }
-        return new TopicView(
-                topic.getName(),
+        TopicShape shape = new TopicShape(
                 Uuids.fromBytes(topic.getTopicId()),
-                null,
-                Arrays.asList(leaders),
-                topic.getMaxMessageBytes());
+                leaders.length,
+                topic.getMaxMessageBytes() > 0 ? topic.getMaxMessageBytes() : Integer.MAX_VALUE,
+                topic.getCompacted(),
+                topic.getDelayedDelivery(),
+                topic.getRetentionMs());
+        return new TopicView(topic.getName(), shape, null, Arrays.asList(leaders));
     }
 
     /** Returns the partition with the given number, or null if it does not exist. */

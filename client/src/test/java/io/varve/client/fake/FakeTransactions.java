@@ -28,6 +28,8 @@ import org.jspecify.annotations.Nullable;
 public final class FakeTransactions extends TransactionServiceGrpc.TransactionServiceImplBase {
     private record Identity(long producerId, int epoch) {}
 
+    public volatile int aborts;
+
     private final FakeCluster cluster;
     private final Map<Identity, List<Runnable>> pending = new HashMap<>();
     private final Set<Identity> committed = new HashSet<>();
@@ -103,6 +105,7 @@ public final class FakeTransactions extends TransactionServiceGrpc.TransactionSe
                         ErrorReasons.error(ErrorReason.ERROR_REASON_TRANSACTION_ABORTABLE, "it timed out")));
                 return;
             }
+            aborts += request.getCommit() ? 0 : 1;
             if (request.getCommit() && committed.add(identity)) {
                 pending.getOrDefault(identity, List.of()).forEach(Runnable::run);
             }

@@ -3,7 +3,9 @@ package io.varve.client.internal.producer;
 
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -113,7 +115,7 @@ final class BatchDispatcher {
 
     /** Sends what a partition can send now, and notes what the rest waits for. */
     void pump(PartitionQueue queue, long now) {
-        if (closed) {
+        if (closed || queue.owner.successor != null) {
             return;
         }
         identity.renewIfSpent(queue);
@@ -186,11 +188,9 @@ final class BatchDispatcher {
     }
 
     private void send(PartitionQueue queue, Batch batch, NodeLink link, long now) {
-        if (queue.topicId == null) {
-            throw new IllegalStateException("partition " + queue.topic() + "-" + queue.partition() + ": leader "
-                    + queue.leader + " is known, but not the topic's id");
-        }
-        SendAttempt flight = new SendAttempt(queue, link, batch, queue.topicId, now);
+        UUID topicId =
+                Objects.requireNonNull(Objects.requireNonNull(queue.owner.view).id());
+        SendAttempt flight = new SendAttempt(queue, link, batch, topicId, now);
         link.gathering.remove(queue); // Its next batch is the youngest, and must not inherit this place.
         link.unanswered++;
         batch.attempts++;

@@ -3,8 +3,8 @@ package io.varve.client.internal.producer;
 
 import io.varve.client.ErrorDetails;
 import java.util.Iterator;
-import java.util.UUID;
-import org.jspecify.annotations.Nullable;
+import java.util.List;
+import java.util.stream.Stream;
 
 /** Applies a metadata response to a partition's batches. <i>Confined to the core's thread.</i> */
 final class LeaderChanges {
@@ -22,27 +22,17 @@ final class LeaderChanges {
 
     /** Updates the partition's leader, or schedules another metadata request if there is none. */
     void apply(PartitionQueue queue, TopicView view, long now) {
-        UUID id = view.id();
         ErrorDetails error = view.error();
         if (error == null && queue.partition() >= view.partitions().size()) {
             error = Reasons.missingPartition(
                     queue.topic(), queue.partition(), view.partitions().size());
         }
-        if (error != null || id == null) {
+        if (error != null) {
             missing(queue, error, now);
             return;
         }
         queue.missingSinceNanos = PartitionQueue.NEVER;
         TopicView.Leader leader = view.partitions().get(queue.partition());
-        if (queue.topicId != null && !id.equals(queue.topicId)) {
-            if (queue.inFlight > 0) {
-                // The batches that are in flight to the old topic must end first.
-                askAgain(queue, null, now);
-                return;
-            }
-            leaveOldTopic(queue);
-        }
-        queue.topicId = id;
         if (leader.epoch() < queue.leaderEpoch) {
             // The metadata comes from a lagging node, and is ignored.
             queue.awaitingMetadata = false;
@@ -64,38 +54,46 @@ final class LeaderChanges {
         queue.awaitingMetadata = false;
     }
 
-    private void missing(PartitionQueue queue, @Nullable ErrorDetails error, long now) {
+    private void missing(PartitionQueue queue, ErrorDetails error, long now) {
         if (queue.missingSinceNanos == PartitionQueue.NEVER) {
             queue.missingSinceNanos = now;
         }
-        if (error != null && now - queue.missingSinceNanos >= settings.unknownTopicGraceNanos()) {
+        if (now - queue.missingSinceNanos >= settings.unknownTopicGraceNanos()) {
             outcomes.giveUp(queue, error);
         }
         askAgain(queue, error, now);
     }
 
-    private void askAgain(PartitionQueue queue, @Nullable ErrorDetails error, long now) {
+    private void askAgain(PartitionQueue queue, ErrorDetails error, long now) {
         queue.awaitingMetadata = true;
         wakeUp.at(queue.backOff(error, now));
     }
 
-    /** Handles a recreated topic: batches that may be stored in the old topic fail, and the others go to the new one. */
-    private void leaveOldTopic(PartitionQueue queue) {
-        outcomes.giveUpUnknown(queue);
-        outcomes.deliver(queue);
-        queue.leaderEpoch = 0;
-        if (identity.transactional()) {
-            if (queue.nextSequence > 0) {
-                outcomes.lastFailure = TransactionErrors.topicRecreated(queue.topic());
-                queue.broken = true;
-                identity.spend(queue);
+    /**
+     * Empties a partition of a deleted topic, for which no response is awaited any more. Batches that may be stored in
+     * that topic fail, and the others move into the list.
+     */
+    void leaveOldTopic(PartitionQueue queue, List<Batch> unsent) {
+        outcomes.takeOpen(queue);
+        for (Batch b : queue.admitted) {
+            if (PartitionQueue.isUnknown(b)) {
+                outcomes.settleFailed(b, Reasons.recreated(queue.topic()));
             }
-        } else if (settings.idempotent()) {
-            // A new epoch ensures that the old topic, if stale metadata leads back to it, sees no false duplicates.
-            queue.broken = true;
+        }
+        boolean hasWritten = queue.hasReportedSequences();
+        for (Batch b :
+                Stream.concat(queue.admitted.stream(), queue.waiting.stream()).toList()) {
+            if (b.settled) {
+                outcomes.report(b);
+            } else if (!b.reported) {
+                unsent.add(b);
+            }
+        }
+        queue.dropAdmitted();
+        queue.waiting.clear();
+        if (identity.transactional() && hasWritten) {
+            outcomes.lastFailure = TransactionErrors.topicRecreated(queue.topic());
             identity.spend(queue);
-        } else {
-            queue.unadmit();
         }
     }
 

@@ -4,7 +4,6 @@ package io.varve.client.internal.producer;
 import io.varve.client.ErrorDetails;
 import java.util.ArrayDeque;
 import java.util.Iterator;
-import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,11 +13,8 @@ import org.jspecify.annotations.Nullable;
 final class PartitionQueue {
     static final long NEVER = Long.MAX_VALUE;
 
-    private final String topic;
+    final ProducerTopic owner;
     private final int partition;
-
-    @Nullable
-    UUID topicId;
 
     int leader;
     int leaderEpoch;
@@ -54,13 +50,13 @@ final class PartitionQueue {
     @Nullable
     ErrorDetails lastError;
 
-    PartitionQueue(String topic, int partition) {
-        this.topic = topic;
+    PartitionQueue(ProducerTopic owner, int partition) {
+        this.owner = owner;
         this.partition = partition;
     }
 
     String topic() {
-        return topic;
+        return owner.name;
     }
 
     int partition() {
@@ -171,7 +167,7 @@ final class PartitionQueue {
     /** Resets the sequences, and moves the unreported batches back to the front of the waiting ones, in order. */
     void unadmit() {
         if (holdsEpoch()) {
-            throw new IllegalStateException("partition " + topic + "-" + partition + ": " + inFlight
+            throw new IllegalStateException("partition " + topic() + "-" + partition + ": " + inFlight
                     + " batches are in flight or have an unknown outcome while sequence numbers are being reset");
         }
         for (Iterator<Batch> i = admitted.descendingIterator(); i.hasNext(); ) {
@@ -192,6 +188,15 @@ final class PartitionQueue {
         admitted.forEach(batch -> batch.flight = null);
         admitted.clear();
         inFlight = 0;
+    }
+
+    /** Returns whether a sequence of the current epoch belongs to a batch that has its outcome. */
+    boolean hasReportedSequences() {
+        return nextSequence
+                > admitted.stream()
+                        .filter(b -> !b.settled && !b.reported)
+                        .mapToLong(Batch::recordCount)
+                        .sum();
     }
 
     /** Prepares for the next transaction, whose sequences start at 0. */

@@ -27,7 +27,7 @@ public final class ProducerCore {
     private final CoreSettings settings;
     private final ProducerPort port;
     private final ProducerIdentity identity;
-    private final Map<String, Topic> topics = new HashMap<>();
+    private final Map<String, ProducerTopic> topics = new HashMap<>();
     private final List<PartitionQueue> queues = new ArrayList<>();
     private final NodeLinks links;
     private final NextDeadline wakeUp = new NextDeadline();
@@ -38,6 +38,9 @@ public final class ProducerCore {
 
     /** Partitions that have begun to linger since the last flush. A producer that is short of memory flushes often. */
     private final Set<PartitionQueue> unflushed = new LinkedHashSet<>();
+
+    /** The topics that have a successor. */
+    private final Set<ProducerTopic> replaced = new LinkedHashSet<>();
 
     private int rotation;
     private @Nullable ErrorDetails closedBy;
@@ -107,16 +110,29 @@ public final class ProducerCore {
     public void flush(long now) {
         unflushed.forEach(queue -> dispatcher.endLinger(queue, now));
         unflushed.clear();
-        abandonIfSpent();
+        afterEvent();
     }
 
-    public void metadata(TopicView view, long now) {
+    public void metadata(TopicView found, long now) {
         if (closedBy != null) {
             return;
         }
-        Topic topic = topics.computeIfAbsent(view.name(), n -> new Topic());
+        ProducerTopic topic = topics.computeIfAbsent(found.name(), ProducerTopic::new);
         topic.requesting = false;
-        topic.view = view;
+        TopicView view = found.shape() == null ? found : topic.learn(found);
+        if (view == null) {
+            replaced.add(topic);
+        } else {
+            apply(topic, view, now);
+        }
+        afterEvent();
+    }
+
+    private void apply(ProducerTopic topic, TopicView view, long now) {
+        if (view.shape() != null) {
+            replaced.remove(topic);
+            port.route(view, List.of());
+        }
         for (PartitionQueue queue : topic.queues.values()) {
             int leaderBefore = queue.leader;
             int epochBefore = queue.leaderEpoch;
@@ -130,11 +146,21 @@ public final class ProducerCore {
             }
             afterChange(queue, now);
         }
-        abandonIfSpent();
+    }
+
+    /** Gives the name to the topic's successor, which starts without any state. */
+    private void replace(ProducerTopic old) {
+        List<Batch> unsent = new ArrayList<>();
+        old.queues.values().forEach(queue -> leaderChanges.leaveOldTopic(queue, unsent));
+        // This raises the epoch, so that the old topic sees no false duplicates if stale metadata leads back to it.
+        forget(Set.of(old.name));
+        ProducerTopic topic = topics.computeIfAbsent(old.name, ProducerTopic::new);
+        topic.view = Objects.requireNonNull(old.successor);
+        port.route(topic.view, unsent);
     }
 
     public void metadataFailed(String name, ErrorDetails error, long now) {
-        Topic topic = topics.get(name);
+        ProducerTopic topic = topics.get(name);
         if (topic == null || closedBy != null) {
             return;
         }
@@ -148,7 +174,7 @@ public final class ProducerCore {
     public void producerId(long id, short epoch, long now) {
         identity.granted(id, epoch);
         pumpAll(now);
-        abandonIfSpent();
+        afterEvent();
     }
 
     public void producerIdFailed(ErrorDetails error, long now) {
@@ -167,7 +193,7 @@ public final class ProducerCore {
         if (link.state != NodeLink.State.RESETTING) {
             link.state = NodeLink.State.READY;
             dispatcher.drain(link, now);
-            abandonIfSpent();
+            afterEvent();
         }
     }
 
@@ -205,7 +231,7 @@ public final class ProducerCore {
                 afterChange(queue, now);
             }
         }
-        abandonIfSpent();
+        afterEvent();
     }
 
     /** Stops sending to a node for the throttle time that it has requested. */
@@ -228,7 +254,7 @@ public final class ProducerCore {
             afterChange(queue, now);
         }
         outcomes.release(flight.batch());
-        abandonIfSpent();
+        afterEvent();
     }
 
     /** The node answered that it did not, or may not have, stored a batch. */
@@ -248,7 +274,7 @@ public final class ProducerCore {
             afterChange(flight.queue, now);
         }
         outcomes.release(batch);
-        abandonIfSpent();
+        afterEvent();
     }
 
     /** Runs what is due, after a timer or a group of events. Only a timeout or a retry makes it examine all partitions. */
@@ -260,6 +286,7 @@ public final class ProducerCore {
             expireAndRetry(now);
         }
         dispatcher.tick(now);
+        afterEvent();
     }
 
     private void expireAndRetry(long now) {
@@ -272,7 +299,7 @@ public final class ProducerCore {
             }
             afterChange(queue, now);
         }
-        abandonIfSpent();
+        afterEvent();
         wakeUp.at(identity.nextAskNanos(now));
         for (PartitionQueue queue : queues) {
             wakeUp.at(queue.nextDeadline(now, links.usableAtNanos(queue.leader, now)));
@@ -335,7 +362,7 @@ public final class ProducerCore {
 
     /** Returns whether a topic has no batch, and no sequence that the current transaction must continue. */
     public boolean mayForget(String name) {
-        Topic topic = topics.get(name);
+        ProducerTopic topic = topics.get(name);
         return topic == null
                 || topic.queues.values().stream()
                         .noneMatch(queue -> queue.hasWork()
@@ -346,6 +373,7 @@ public final class ProducerCore {
     public void forget(Set<String> names) {
         Predicate<PartitionQueue> isForgotten = queue -> names.contains(queue.topic());
         topics.keySet().removeAll(names);
+        replaced.removeIf(topic -> names.contains(topic.name));
         queues.stream().filter(isForgotten).forEach(identity::forget);
         queues.removeIf(isForgotten);
         unflushed.removeIf(isForgotten);
@@ -358,9 +386,8 @@ public final class ProducerCore {
 
     private void ask(PartitionQueue queue) {
         queue.awaitingMetadata = true;
-        Topic topic = topics.get(queue.topic());
-        if (topic != null && !topic.requesting) {
-            topic.requesting = true;
+        if (!queue.owner.requesting) {
+            queue.owner.requesting = true;
             port.refreshMetadata(queue.topic());
         }
     }
@@ -386,8 +413,13 @@ public final class ProducerCore {
         dispatcher.pump(queue, now);
     }
 
-    /** A transaction gets a new epoch only from its coordinator, at the abort. */
-    private void abandonIfSpent() {
+    private void afterEvent() {
+        if (closedBy == null && !replaced.isEmpty()) {
+            List<ProducerTopic> drained =
+                    replaced.stream().filter(topic -> !topic.awaitsResponses()).toList();
+            drained.forEach(this::replace);
+        }
+        // A transaction gets a new epoch only from its coordinator, at the abort.
         if (closedBy == null && identity.isTransactionSpent()) {
             abandonTransaction(TransactionErrors.afterFailure(Objects.requireNonNull(outcomes.lastFailure)));
         }
@@ -396,22 +428,14 @@ public final class ProducerCore {
     // ---- lookups ----
 
     private PartitionQueue queue(String name, int partition, long now) {
-        Topic topic = topics.computeIfAbsent(name, n -> new Topic());
+        ProducerTopic topic = topics.computeIfAbsent(name, ProducerTopic::new);
         return topic.queues.computeIfAbsent(partition, p -> {
-            PartitionQueue queue = new PartitionQueue(name, p);
+            PartitionQueue queue = new PartitionQueue(topic, p);
             queues.add(queue);
-            if (topic.view != null && topic.view.error() == null) {
+            if (topic.view != null) {
                 leaderChanges.apply(queue, topic.view, now);
             }
             return queue;
         });
-    }
-
-    private static final class Topic {
-        final Map<Integer, PartitionQueue> queues = new HashMap<>();
-        boolean requesting;
-
-        @Nullable
-        TopicView view;
     }
 }

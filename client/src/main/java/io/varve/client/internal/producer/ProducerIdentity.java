@@ -91,7 +91,7 @@ final class ProducerIdentity {
      * starts at 0 for a duplicate, so partitions start in a higher epoch from now on.
      */
     void forget(PartitionQueue queue) {
-        if (present() && queue.producerId == id) {
+        if (!transactional && present() && queue.producerId == id) {
             if (queue.producerEpoch == Short.MAX_VALUE) {
                 spendId(queue);
             } else {

@@ -21,6 +21,14 @@ public interface ProducerPort {
     /** Asks for a topic's metadata; answered by metadata or metadataFailed. */
     void refreshMetadata(String topic);
 
+    /**
+     * Reports the metadata by which records are routed from now on. If it has a new topic id, the core has forgotten the
+     * old partitions, and everything that was collected for them must be routed again, before any later record.
+     *
+     * @param unsent the batches that the old topic has not stored, in order within each partition. The core gives them up
+     */
+    void route(TopicView view, List<Batch> unsent);
+
     /** Asks for a producer id; answered by producerId or producerIdFailed. */
     void allocateProducerId();
 

@@ -4,6 +4,7 @@ package io.varve.client.internal.producer;
 import io.varve.client.ErrorCode;
 import io.varve.client.ErrorDetails;
 import io.varve.client.Outcome;
+import io.varve.record.Sizes;
 import java.util.Map;
 import java.util.Set;
 
@@ -76,6 +77,43 @@ public final class Reasons {
                 true,
                 Outcome.NOT_APPLIED,
                 Map.of("topic", topic, "partition", Integer.toString(partition)),
+                null);
+    }
+
+    public static ErrorDetails tooLarge(String topic, String what, String label, int neededBytes, int limitBytes) {
+        return new ErrorDetails(
+                ErrorCode.INVALID_ARGUMENT,
+                "MESSAGE_TOO_LARGE",
+                what + " of up to " + Sizes.of(neededBytes, limitBytes) + label + " is larger than the "
+                        + Sizes.of(limitBytes, neededBytes) + " that topic " + topic + " accepts in a batch",
+                "send smaller records, or increase the topic's max.message.bytes",
+                false,
+                Outcome.NOT_APPLIED,
+                Map.of("topic", topic, "limit", Integer.toString(limitBytes), "actual", Integer.toString(neededBytes)),
+                null);
+    }
+
+    public static ErrorDetails withoutKey(String topic) {
+        return new ErrorDetails(
+                ErrorCode.INVALID_ARGUMENT,
+                "INVALID_RECORD",
+                "topic " + topic + " is compacted and keeps the last record of each key, but this record has no key",
+                "give the record a key, or set cleanup.policy=delete",
+                false,
+                Outcome.NOT_APPLIED,
+                Map.of("topic", topic),
+                null);
+    }
+
+    static ErrorDetails recreated(String topic) {
+        return new ErrorDetails(
+                ErrorCode.NOT_FOUND,
+                "UNKNOWN_TOPIC_ID",
+                "topic " + topic + " was deleted and recreated, and the deleted topic may have stored the record",
+                "send the record again if the new topic should have it",
+                true,
+                Outcome.INDETERMINATE,
+                Map.of("topic", topic),
                 null);
     }
 

@@ -9,14 +9,29 @@ import org.jspecify.annotations.Nullable;
 /**
  * A topic as one metadata response describes it. <i>Immutable.</i>
  *
- * @param id null if the topic was not found
+ * @param shape null if the topic was not found
  * @param error why it was not found
  * @param partitions the leaders, indexed by partition
  */
 public record TopicView(
-        String name, @Nullable UUID id, @Nullable ErrorDetails error, List<Leader> partitions, int maxBatchBytes) {
+        String name, @Nullable TopicShape shape, @Nullable ErrorDetails error, List<Leader> partitions) {
     public TopicView {
         partitions = List.copyOf(partitions);
+    }
+
+    /** Describes a topic that accepts every record up to a size. */
+    public TopicView(
+            String name, @Nullable UUID id, @Nullable ErrorDetails error, List<Leader> partitions, int maxBatchBytes) {
+        this(
+                name,
+                id == null ? null : new TopicShape(id, partitions.size(), maxBatchBytes, false, true, 0),
+                error,
+                partitions);
+    }
+
+    /** Returns null if the topic was not found. */
+    public @Nullable UUID id() {
+        return shape == null ? null : shape.id();
     }
 
     /**

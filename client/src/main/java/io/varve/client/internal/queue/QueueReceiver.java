@@ -113,9 +113,6 @@ public final class QueueReceiver<K, V> implements QueueConsumer<K, V> {
     public void close() {
         worker.lock();
         try {
-            if (isClosed) {
-                return;
-            }
             isClosed = true;
             worker.wakeAll();
         } finally {

@@ -10,6 +10,7 @@ import io.varve.client.internal.Errors;
 import io.varve.client.internal.InternalErrors;
 import io.varve.client.internal.QueueConsumerSettings;
 import io.varve.client.internal.TopicViews;
+import io.varve.client.internal.Waits;
 import io.varve.client.internal.producer.TopicView;
 import io.varve.client.internal.worker.Decision;
 import io.varve.client.internal.worker.Job;
@@ -304,27 +305,31 @@ final class Worker implements Cluster.TopicListener {
 
     /** Waits for the confirmations, returns all other records, and ends the streams. */
     void close() {
-        // An interrupt is often the very reason to close. Without the waits, the nodes would see a lost connection
-        // (Q7).
-        boolean wasInterrupted = Thread.interrupted();
         lock();
         try {
             core.pause(true);
             // Each decision has its own timeout, but the application may still be making new ones.
-            await(
+            awaitDespiteInterrupts(
                     () -> core.unconfirmed() == 0,
                     context.settings().requestTimeout().toNanos());
             core.close(now());
-            await(calls::isEmpty, STREAMS_END_NANOS);
+            awaitDespiteInterrupts(calls::isEmpty, STREAMS_END_NANOS);
             calls.values().forEach(WorkCall::cancel);
             calls.clear();
         } finally {
             unlock();
             context.cluster().removeListener(this);
-            if (wasInterrupted) {
-                Thread.currentThread().interrupt();
-            }
         }
+    }
+
+    /** Without the waits of a close, the nodes would see a lost connection (Q7). */
+    private void awaitDespiteInterrupts(BooleanSupplier condition, long nanos) {
+        long deadline = now() + nanos;
+        Waits.despiteInterrupts(() -> {
+            if (!await(condition, deadline - now()) && Thread.interrupted()) {
+                throw new InterruptedException();
+            }
+        });
     }
 
     /** Names this worker's setting if it has let the lock expire, which the node cannot know. */

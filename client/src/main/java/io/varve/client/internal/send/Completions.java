@@ -33,10 +33,12 @@ final class Completions {
 
     void stored(RecordBatch batch, long baseOffset, long logAppendTimeMs) {
         collected.add(new Completion(batch, baseOffset, logAppendTimeMs, null));
+        batch.settled.complete(null);
     }
 
     void failed(RecordBatch batch, VarveException error) {
         collected.add(new Completion(batch, -1, -1, error));
+        batch.settled.complete(null);
     }
 
     void endOfTurn() {

@@ -8,8 +8,8 @@ import io.varve.client.RecordMetadata;
 import io.varve.client.SendCallback;
 import io.varve.client.VarveException;
 import io.varve.client.internal.Errors;
+import io.varve.client.internal.producer.TopicShape;
 import io.varve.record.BatchBuilder;
-import io.varve.record.Murmur2;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -52,15 +52,11 @@ final class ConditionalBatch implements SendCallback {
     }
 
     /** Returns the partitions to which the records lead. A valid append has exactly one. */
-    SortedSet<Integer> partitions(int partitionCount) {
+    SortedSet<Integer> partitions(TopicShape shape) {
         SortedSet<Integer> partitions = new TreeSet<>();
         for (Item item : items) {
-            if (item.partition() != null) {
-                partitions.add(item.partition());
-            } else if (item.key() != null) {
-                partitions.add(Murmur2.partitionOf(item.key(), partitionCount));
-            } else if (partitionCount == 1) {
-                partitions.add(0);
+            if (item.partition() != null || item.key() != null || shape.partitionCount() == 1) {
+                partitions.add(shape.partitionOf(item.partition(), item.key(), 0));
             }
         }
         return partitions;

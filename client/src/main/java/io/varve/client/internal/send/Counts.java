@@ -2,6 +2,7 @@
 package io.varve.client.internal.send;
 
 import io.varve.client.ProducerMetrics;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
 /** The counters behind a producer's metrics. <i>Thread-safe.</i> */
@@ -11,6 +12,9 @@ final class Counts {
     final LongAdder batchesSent = new LongAdder();
     final LongAdder batchesRetried = new LongAdder();
     final LongAdder bytesSent = new LongAdder();
+
+    /** Rises before the records of a recreated topic move to other batches. */
+    final AtomicInteger reroutes = new AtomicInteger();
 
     ProducerMetrics snapshot(long bufferedBytes) {
         return new ProducerMetrics(

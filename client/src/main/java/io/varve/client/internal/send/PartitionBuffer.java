@@ -29,12 +29,18 @@ final class PartitionBuffer {
 
     /** How a record's partition was chosen. */
     enum Choice {
-        /** The key or the application chose it, or the topic has only one partition. */
+        /** The application chose it. */
+        NAMED,
+        /** The key chose it, or the topic has only one partition. */
         GIVEN,
         /** It is the current partition for keyless records, and the record may move to another. */
         STICKY,
         /** The keyless record has already moved, and the buffer does not ask it to move again. */
-        MOVED
+        MOVED;
+
+        boolean isFixed() {
+            return this == NAMED || this == GIVEN;
+        }
     }
 
     private static final int FIRST_BYTES = 4096;
@@ -109,7 +115,7 @@ final class PartitionBuffer {
                 hurried = true; // The caller may be waiting for this very batch's memory.
                 return Append.NEEDS_ROOM;
             }
-            if (current.tryAppend(timestampMs, key, value, headers, waiter)) {
+            if (current.tryAppend(timestampMs, key, value, headers, waiter, choice == Choice.NAMED)) {
                 grow(current, growth);
                 giveBack(reservedBytes, growth);
                 return Append.DONE;
@@ -125,17 +131,17 @@ final class PartitionBuffer {
             turnBytes = 0;
             return Append.MOVE;
         }
-        int wantedBytes = choice == Choice.GIVEN ? Math.min(expectedBytes, firstBytesLimit) : expectedBytes;
+        int wantedBytes = choice.isFixed() ? Math.min(expectedBytes, firstBytesLimit) : expectedBytes;
         int firstBytes = Math.min(batchBytes, Math.max(wantedBytes, recordBytes));
         // Keyless records fill one batch at a time. It reserves its full size, so that it is not sent half empty.
-        int takenBytes = choice == Choice.GIVEN ? firstBytes : batchBytes;
+        int takenBytes = choice.isFixed() ? firstBytes : batchBytes;
         if (!reserve(takenBytes, reservedBytes)) {
             return Append.NEEDS_ROOM;
         }
         giveBack(reservedBytes, takenBytes);
         BatchBuilder builder = new BatchBuilder(codec, batchBytes, firstBytes, budget.arrays);
         RecordBatch next = new RecordBatch(this, builder, batchBytes, takenBytes, expectedRecords, System.nanoTime());
-        if (!next.tryAppend(timestampMs, key, value, headers, waiter)) {
+        if (!next.tryAppend(timestampMs, key, value, headers, waiter, choice == Choice.NAMED)) {
             budget.release(takenBytes);
             return Append.TOO_LARGE;
         }
@@ -156,7 +162,8 @@ final class PartitionBuffer {
                 new RecordBatch(this, builder, batchBytes, batchBytes, records.items.size(), System.nanoTime());
         batch.expectedEndOffset = records.expectedEndOffset;
         for (ConditionalBatch.Item item : records.items) {
-            if (closed || !batch.tryAppend(item.timestampMs(), item.key(), item.value(), item.headers(), records)) {
+            if (closed
+                    || !batch.tryAppend(item.timestampMs(), item.key(), item.value(), item.headers(), records, false)) {
                 budget.release(batchBytes);
                 return closed ? Append.CLOSED : Append.TOO_LARGE;
             }
@@ -222,6 +229,16 @@ final class PartitionBuffer {
     /** Refuses further records. */
     synchronized void close() {
         closed = true;
+    }
+
+    /** Gives up a sealed batch whose records have moved to other batches. */
+    void discard(RecordBatch batch) {
+        batch.releaseBytes();
+        addToShare(-batch.reservedBytes);
+        budget.release(batch.reservedBytes);
+        incomplete.remove(batch);
+        batch.settled.complete(null);
+        batch.done.complete(null);
     }
 
     /** Closes the buffer if it has had no batch since the previous call, and returns whether it did. */

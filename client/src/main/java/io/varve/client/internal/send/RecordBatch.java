@@ -2,19 +2,26 @@
 package io.varve.client.internal.send;
 
 import io.netty.buffer.ByteBuf;
+import io.varve.client.ConsumerRecord;
 import io.varve.client.ErrorDetails;
 import io.varve.client.Header;
 import io.varve.client.RecordMetadata;
+import io.varve.client.Serde;
 import io.varve.client.VarveException;
 import io.varve.client.internal.Connections;
 import io.varve.client.internal.Exceptions;
+import io.varve.client.internal.consume.RecordDecoder;
 import io.varve.client.internal.producer.Batch;
+import io.varve.client.internal.send.TopicBuffers.KeptRecord;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchHeader;
 import io.varve.record.BatchReader;
+import io.varve.record.LogRecord;
 import io.varve.record.RecordLabel;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +44,9 @@ final class RecordBatch {
     final int partition;
     final long openedNanos;
 
+    /** Completes when the outcome is known, even if the callback thread is blocked. */
+    final CompletableFuture<Void> settled = new CompletableFuture<>();
+
     /** Completes when all waiters have been notified. */
     final CompletableFuture<Void> done = new CompletableFuture<>();
 
@@ -57,6 +67,9 @@ final class RecordBatch {
 
     private final TimestampRuns timestamps = new TimestampRuns();
     private @Nullable ByteBuf bytes;
+
+    /** The records whose partition the application has named, or null if there are none. */
+    private @Nullable BitSet named;
 
     RecordBatch(
             PartitionBuffer origin,
@@ -84,7 +97,12 @@ final class RecordBatch {
     }
 
     boolean tryAppend(
-            long timestampMs, byte @Nullable [] key, byte @Nullable [] value, List<Header> headers, Object waiter) {
+            long timestampMs,
+            byte @Nullable [] key,
+            byte @Nullable [] value,
+            List<Header> headers,
+            Object waiter,
+            boolean isNamed) {
         if (!builder.tryAppend(timestampMs, key, value, headers, ClientHeaders.ACCESS)) {
             return false;
         }
@@ -94,7 +112,30 @@ final class RecordBatch {
         }
         waiters[index] = waiter;
         timestamps.add(timestampMs);
+        if (isNamed) {
+            named = named == null ? new BitSet(waiters.length) : named;
+            named.set(index);
+        }
         return true;
+    }
+
+    /** Returns copies of the records as they were sent, for another topic of this name. The batch cannot be sent afterwards. */
+    List<KeptRecord> unpack() {
+        if (waiters[0] instanceof ConditionalBatch records) {
+            return List.of(KeptRecord.of(records, 0));
+        }
+        List<KeptRecord> all = new ArrayList<>();
+        BatchReader records = BatchReader.of(bytes == null ? builder.build() : bytes.nioBuffer(), Integer.MAX_VALUE);
+        for (int i = 0; i < count(); i++) {
+            var r = decode(records.next());
+            Integer given = named != null && named.get(i) ? partition : null;
+            all.add(new KeptRecord(given, r.timestampMs(), r.key(), r.value(), r.headers(), waiters[i], 0, true));
+        }
+        return all;
+    }
+
+    private ConsumerRecord<byte[], byte[]> decode(LogRecord record) {
+        return RecordDecoder.decode(topic, partition, record, 0, Serde.bytes(), Serde.bytes());
     }
 
     int count() {
@@ -231,12 +272,6 @@ final class RecordBatch {
         for (int i = 0; i < index; i++) {
             records.next();
         }
-        ByteBuffer key = records.next().key();
-        if (key == null) {
-            return null;
-        }
-        byte[] copy = new byte[key.remaining()];
-        key.duplicate().get(copy);
-        return copy;
+        return decode(records.next()).key();
     }
 }

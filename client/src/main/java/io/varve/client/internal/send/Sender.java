@@ -22,6 +22,7 @@ import io.varve.client.internal.producer.CoreSettings;
 import io.varve.client.internal.producer.ProducerCore;
 import io.varve.client.internal.producer.ProducerPort;
 import io.varve.client.internal.producer.SendAttempt;
+import io.varve.client.internal.producer.TopicView;
 import io.varve.proto.v1.BatchResult;
 import io.varve.proto.v1.InitProducerRequest;
 import io.varve.proto.v1.ProduceResponse;
@@ -66,11 +67,12 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
     private final Completions completions;
     private final Map<Integer, ProduceCall> streams = new HashMap<>();
     private final List<RecordBatch> looked = new ArrayList<>();
+    private final CompletableFuture<Void> finished = new CompletableFuture<>();
     private final AtomicBoolean hurrying = new AtomicBoolean();
     private volatile boolean stopped; // written by the thread only
     private volatile CompletableFuture<Void> transactionEnded = CompletableFuture.completedFuture(null);
     private boolean committing;
-    private @Nullable CompletableFuture<Void> finished;
+    private boolean finishing;
     private long lastNoticeNanos = System.nanoTime() - Duration.ofSeconds(1).toNanos();
 
     Sender(
@@ -197,20 +199,18 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
      * everything, or their connections have failed.
      */
     CompletableFuture<Void> finish() {
-        CompletableFuture<Void> done = new CompletableFuture<>();
         mailbox.post(() -> {
-            finished = done;
-            streams.values().forEach(ProduceCall::finish);
+            if (!finishing) {
+                streams.values().forEach(ProduceCall::finish);
+            }
+            finishing = true;
             completeIfFinished();
         });
-        if (stopped) {
-            done.complete(null);
-        }
-        return done;
+        return finished;
     }
 
     private void completeIfFinished() {
-        if (finished != null && streams.isEmpty()) {
+        if (finishing && streams.isEmpty()) {
             finished.complete(null);
         }
     }
@@ -280,6 +280,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
         topics.values().forEach(topic -> discovery.failUnrouted(topic, why));
         VarveException error = Exceptions.of(why.withOutcome(Outcome.INDETERMINATE));
         for (RecordBatch batch : incomplete) {
+            batch.settled.complete(null);
             callbacks.run(() -> {
                 if (!batch.done.isDone()) { // Otherwise the orderly shutdown has reported it.
                     counts.recordsFailed.add(batch.count());
@@ -288,9 +289,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
                 incomplete.remove(batch);
             });
         }
-        if (finished != null) {
-            finished.complete(null);
-        }
+        finished.complete(null);
     }
 
     private void lookAt(PartitionBuffer buffer) {
@@ -386,7 +385,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
             core.nodeDown(stream.node, stream.lost(), why, now);
         }
         streams.clear();
-        completeIfFinished();
+        finished.complete(null);
     }
 
     // ---- the core's port ----
@@ -453,6 +452,11 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
     @Override
     public void refreshMetadata(String topic) {
         discovery.refresh(topic);
+    }
+
+    @Override
+    public void route(TopicView view, List<Batch> unsent) {
+        discovery.route(view, unsent);
     }
 
     @Override

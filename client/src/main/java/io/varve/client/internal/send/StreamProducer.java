@@ -20,8 +20,11 @@ import io.varve.client.errors.SerializationException;
 import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.Errors;
 import io.varve.client.internal.Exceptions;
+import io.varve.client.internal.ExitHook;
 import io.varve.client.internal.ProducerSettings;
+import io.varve.client.internal.SendFailures;
 import io.varve.client.internal.TransactionSettings;
+import io.varve.client.internal.Waits;
 import io.varve.proto.v1.GetServerInfoRequest;
 import io.varve.proto.v1.MetadataServiceGrpc;
 import io.varve.proto.v1.PartitionMetadata;
@@ -36,14 +39,17 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** {@link Producer} over Produce streams. <i>Thread-safe.</i> */
-public final class StreamProducer<K, V> implements Producer<K, V> {
+public final class StreamProducer<K, V> implements Producer<K, V>, ExitHook.Sending {
     private static final int CONDITIONAL_APPEND_LEVEL = 5;
     private static final Duration THREADS_END = Duration.ofSeconds(5);
+
+    /** A callback that calls {@code System.exit} never returns, so the exit hardly waits for callbacks. */
+    private static final Duration CALLBACKS_AT_EXIT = Duration.ofSeconds(1);
 
     private final ClientContext context;
     private final ProducerSettings settings;
@@ -55,8 +61,10 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
     private final Callbacks callbacks;
     private final Map<String, TopicBuffers> topics = new ConcurrentHashMap<>();
     private final Sender sender;
-    private final AtomicBoolean closed = new AtomicBoolean();
+    private final SendFailures failures = new SendFailures();
+    private final AtomicLong exitDelayNanos = new AtomicLong();
     private final @Nullable ProducerTransactions<K, V> transactions;
+    private volatile boolean closed;
     private volatile boolean conditionsSupported;
 
     public StreamProducer(
@@ -90,7 +98,13 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
 
     @Override
     public CompletableFuture<RecordMetadata> send(ProducerRecord<K, V> record) {
-        CompletableFuture<RecordMetadata> future = new CompletableFuture<>();
+        CompletableFuture<RecordMetadata> future = submit(record);
+        sendIfExiting();
+        return future;
+    }
+
+    private CompletableFuture<RecordMetadata> submit(ProducerRecord<K, V> record) {
+        CompletableFuture<RecordMetadata> future = failures.newFuture();
         VarveException error = take(record, future, false);
         if (error != null) {
             future.completeExceptionally(error);
@@ -102,8 +116,9 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
     public void send(ProducerRecord<K, V> record, SendCallback callback) {
         VarveException error = take(record, callback, false);
         if (error != null) {
-            callbacks.run(() -> Waiters.failed(callback, error));
+            callbacks.refuse(callback, error);
         }
+        sendIfExiting();
     }
 
     @Override
@@ -121,8 +136,9 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
     public List<CompletableFuture<RecordMetadata>> sendAll(List<ProducerRecord<K, V>> records) {
         List<CompletableFuture<RecordMetadata>> futures = new ArrayList<>(records.size());
         for (ProducerRecord<K, V> record : records) {
-            futures.add(send(record));
+            futures.add(submit(record));
         }
+        sendIfExiting();
         return futures;
     }
 
@@ -138,6 +154,12 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
 
     @Override
     public CompletableFuture<RecordMetadata> sendIf(ConditionalAppend<K, V> append) {
+        CompletableFuture<RecordMetadata> future = failures.newFuture(submit(append));
+        sendIfExiting();
+        return future;
+    }
+
+    private CompletableFuture<RecordMetadata> submit(ConditionalAppend<K, V> append) {
         requireOpen();
         if (!settings.idempotent() || transactions != null) {
             throw new IllegalStateException(
@@ -166,7 +188,7 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
     @Override
     public RecordMetadata sendIfSync(ConditionalAppend<K, V> append) {
         callbacks.forbid("sendIfSync");
-        return ClientContext.await(sendIf(append));
+        return ClientContext.await(submit(append));
     }
 
     /** T24: an older node would ignore the condition. A feature level never falls, so one answer is enough. */
@@ -217,7 +239,7 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
     }
 
     private void requireOpen() {
-        if (closed.get()) {
+        if (closed) {
             throw new IllegalStateException("the producer is closed");
         }
     }
@@ -289,29 +311,34 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
     public void flush() {
         callbacks.forbid("flush");
         try {
-            flush(Long.MAX_VALUE);
+            flush(true, System.nanoTime(), Long.MAX_VALUE);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw Exceptions.of(Errors.local(ErrorCode.CANCELLED, "INTERRUPTED", "interrupted while flushing", ""));
         }
     }
 
-    /** Flushes, and returns whether all records had their outcome within the timeout. */
-    private boolean flush(long timeoutNanos) throws InterruptedException {
-        long start = System.nanoTime();
-        for (TopicBuffers topic : topics.values()) {
-            if (!await(topic.routed(), start, timeoutNanos)) {
-                return false;
+    /**
+     * Sends the pending records, and waits for their outcomes until the timeout expires.
+     *
+     * @param withCallbacks whether to wait until the outcomes are reported too
+     */
+    private void flush(boolean withCallbacks, long start, long timeoutNanos) throws InterruptedException {
+        int reroutes;
+        do {
+            reroutes = counts.reroutes.get();
+            for (TopicBuffers topic : topics.values()) {
+                await(topic.routed(), start, timeoutNanos);
             }
-        }
-        List<RecordBatch> open = List.copyOf(sender.incomplete());
-        topics.values().forEach(this::hurry);
-        for (RecordBatch batch : open) {
-            if (!await(batch.done, start, timeoutNanos)) {
-                return false;
+            List<RecordBatch> open = List.copyOf(sender.incomplete());
+            topics.values().forEach(this::hurry);
+            for (RecordBatch batch : open) {
+                await(withCallbacks ? batch.done : batch.settled, start, timeoutNanos);
             }
+        } while (reroutes != counts.reroutes.get());
+        if (withCallbacks) {
+            await(callbacks.refusalsReported(), start, timeoutNanos);
         }
-        return true;
     }
 
     private void hurry(TopicBuffers topic) {
@@ -322,17 +349,13 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
         }
     }
 
-    private static boolean await(CompletableFuture<Void> done, long startNanos, long timeoutNanos)
+    private static void await(CompletableFuture<Void> done, long startNanos, long timeoutNanos)
             throws InterruptedException {
-        if (done.isDone()) {
-            return true;
-        }
         try {
             long left = timeoutNanos - (System.nanoTime() - startNanos);
             done.get(Math.max(left, 0), TimeUnit.NANOSECONDS);
-            return true;
         } catch (TimeoutException e) {
-            return false;
+            // The later waits of the caller end at once too.
         } catch (ExecutionException e) {
             throw new IllegalStateException("a flush future failed", e);
         }
@@ -368,33 +391,66 @@ public final class StreamProducer<K, V> implements Producer<K, V> {
 
     @Override
     public void close(Duration timeout) {
-        if (!closed.compareAndSet(false, true)) {
+        closed = true;
+        backpressure.close(TopicBuffers.closed()); // Sends that wait for memory fail, and are not flushed.
+        if (transactions != null && callbacks.isCurrentThread()) {
+            // A transaction ends only after the callbacks of its records.
+            context.closeLater(() -> close(timeout));
             return;
         }
-        backpressure.close(TopicBuffers.closed()); // Sends that wait for memory fail, and are not flushed.
         try {
-            if (!callbacks.isCurrentThread()) {
-                long start = System.nanoTime();
-                if (transactions != null) {
-                    transactions.finish(timeout.toNanos());
-                } else {
-                    flush(timeout.toNanos());
-                }
-                if (settings.acks() == Acks.NONE) { // Completed batches may still be in flight.
-                    await(sender.finish(), start, timeout.toNanos());
-                }
+            long start = System.nanoTime();
+            if (!sender.ended().isDone()) {
+                Waits.despiteInterrupts(() -> drain(start, timeout.toNanos()));
             }
             sender.stop(TopicBuffers.closed());
-            await(sender.ended(), System.nanoTime(), THREADS_END.toNanos());
-        } catch (InterruptedException e) {
-            sender.stop(TopicBuffers.closed());
-            Thread.currentThread().interrupt();
+            long stopped = System.nanoTime();
+            Waits.despiteInterrupts(() -> await(sender.ended(), stopped, THREADS_END.toNanos()));
         } finally {
             if (transactions != null) {
                 transactions.shutDown(TopicBuffers.closed());
             }
             callbacks.close(sender.ended(), THREADS_END);
             context.closed(this);
+        }
+        failures.throwUntaken();
+    }
+
+    private void drain(long start, long timeoutNanos) throws InterruptedException {
+        if (transactions != null) {
+            transactions.finish(timeoutNanos - (System.nanoTime() - start));
+        } else {
+            flush(!callbacks.isCurrentThread(), start, timeoutNanos);
+        }
+        if (settings.acks() == Acks.NONE) { // Completed batches may still be in flight.
+            await(sender.finish(), start, timeoutNanos);
+        }
+    }
+
+    @Override
+    public void sendAtExit() {
+        if (transactions == null) { // A commit waits for its own records, and the others will be aborted.
+            delayExit();
+            long start = System.nanoTime();
+            Waits.despiteInterrupts(() -> flush(true, start, CALLBACKS_AT_EXIT.toNanos()));
+            failures.throwUntaken();
+        }
+    }
+
+    /** After the client's shutdown hook, the JVM may halt as soon as the caller continues. */
+    private void sendIfExiting() {
+        if (ExitHook.isLate()) {
+            delayExit();
+        }
+    }
+
+    /** Waits for the pending records. All these waits together take one delivery timeout at most. */
+    private void delayExit() {
+        long start = System.nanoTime();
+        long leftNanos = settings.deliveryTimeout().toNanos() - exitDelayNanos.get();
+        if (leftNanos > 0) {
+            Waits.despiteInterrupts(() -> flush(false, start, leftNanos));
+            exitDelayNanos.addAndGet(System.nanoTime() - start);
         }
     }
 }

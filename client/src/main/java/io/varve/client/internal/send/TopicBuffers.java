@@ -4,21 +4,20 @@ package io.varve.client.internal.send;
 import io.varve.client.ErrorCode;
 import io.varve.client.ErrorDetails;
 import io.varve.client.Header;
-import io.varve.client.Outcome;
 import io.varve.client.VarveException;
 import io.varve.client.internal.BatchSize;
+import io.varve.client.internal.Cluster;
 import io.varve.client.internal.DeliveryTime;
 import io.varve.client.internal.Errors;
 import io.varve.client.internal.Exceptions;
 import io.varve.client.internal.producer.Reasons;
+import io.varve.client.internal.producer.TopicShape;
 import io.varve.client.internal.send.PartitionBuffer.Choice;
-import io.varve.proto.v1.TopicMetadata;
 import io.varve.record.BatchBuilder;
-import io.varve.record.Murmur2;
 import io.varve.record.RecordLabel;
-import io.varve.record.Sizes;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
@@ -29,25 +28,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Routes a topic's records to partitions: by the given partition, or else by the key's murmur2 hash. Keyless records stick to one partition
- * until it has received a batch's size, or has no batch open or in flight. Until the partitions are known, records are kept in send order.
+ * until it has received a batch's size, or has no batch open or in flight. A record whose partition is not known is kept, in send order, until metadata arrives.
  * <i>Thread-safe.</i>
  */
 final class TopicBuffers {
-    private static final int NO_LIMIT = Integer.MAX_VALUE;
-
     final String topic;
     private final BatchSize batchSize;
     private final ProducerBuffer budget;
     private final BufferBackpressure backpressure;
     private final SenderPort sender;
     private final AtomicInteger sticky = new AtomicInteger();
-    private volatile PartitionBuffer @Nullable [] partitions;
-    private volatile int maxBatchBytes = NO_LIMIT;
-    private volatile boolean compacted;
-    private volatile boolean allowsDelays;
-    private volatile long retentionMs;
+    private volatile @Nullable Layout layout;
     private final List<Waiting> kept = new ArrayList<>(); // guarded by this
-    private CompletableFuture<Void> routed = CompletableFuture.completedFuture(null); // guarded by this
     private boolean requesting; // guarded by this
     private boolean closed; // guarded by this
     private boolean forgotten; // guarded by this
@@ -70,8 +62,8 @@ final class TopicBuffers {
 
     /** Returns the partitions' buffers, or an empty list before they are known. */
     List<PartitionBuffer> partitions() {
-        PartitionBuffer[] known = partitions;
-        return known == null ? List.of() : Arrays.asList(known);
+        Layout known = layout;
+        return known == null ? List.of() : Arrays.asList(known.buffers);
     }
 
     /** Buffers a record and returns null, or returns an error without notifying the waiter. */
@@ -84,25 +76,24 @@ final class TopicBuffers {
             List<Header> headers,
             Object waiter,
             boolean hurry) {
-        PartitionBuffer[] known = partitions;
-        if (known == null) {
-            int bytes = sizeUpperBound(key, value, headers);
-            VarveException full = backpressure.reserve(bytes, sender::hurry);
-            if (full != null) {
-                return full;
-            }
-            if (keep(new KeptRecord(partition, timestampMs, copy(key), copy(value), headers, waiter, bytes, hurry))) {
-                return null;
-            }
-            budget.release(bytes);
-            known = partitions;
+        Layout known = layout;
+        if (known != null && (partition == null || partition < known.buffers.length)) {
+            return append(known, partition, timestampMs, key, value, headers, waiter, hurry, false);
         }
-        return known == null
-                ? addAgain(partition, timestampMs, key, value, headers, waiter, hurry)
-                : append(known, partition, timestampMs, key, value, headers, waiter, hurry, false);
+        int bytes = sizeUpperBound(key, value, headers);
+        VarveException full = backpressure.reserve(bytes, sender::hurry);
+        if (full != null) {
+            return full;
+        }
+        if (keep(
+                known, new KeptRecord(partition, timestampMs, copy(key), copy(value), headers, waiter, bytes, hurry))) {
+            return null;
+        }
+        budget.release(bytes);
+        return addAgain(partition, timestampMs, key, value, headers, waiter, hurry);
     }
 
-    /** Handles a record that was refused because the producer is closed, or because it met {@link #forgetIfIdle}. */
+    /** Handles a record that was refused because the producer is closed, or because it met {@link #forgetIfIdle} or {@link #publish}. */
     private @Nullable VarveException addAgain(
             @Nullable Integer partition,
             long timestampMs,
@@ -111,7 +102,7 @@ final class TopicBuffers {
             List<Header> headers,
             Object waiter,
             boolean hurry) {
-        synchronized (this) { // This also waits for the end of forgetIfIdle.
+        synchronized (this) { // This also waits for the end of those methods.
             if (closed) {
                 return Exceptions.of(backpressure.closedBy());
             }
@@ -122,17 +113,19 @@ final class TopicBuffers {
     /** Buffers a conditional append and returns null, or returns an error. */
     @Nullable
     VarveException add(ConditionalBatch records) {
-        int bytes = Math.min(records.sizeUpperBound(), maxBatchBytes);
+        Layout seen = layout;
+        int bytes = Math.min(records.sizeUpperBound(), seen == null ? Integer.MAX_VALUE : seen.shape.maxBatchBytes());
         VarveException full = backpressure.reserve(bytes, sender::hurry);
         if (full != null) {
             return full;
         }
-        if (partitions == null && keep(new KeptRecord(null, 0, null, null, List.of(), records, bytes, true))) {
+        KeptRecord record = KeptRecord.of(records, bytes);
+        if ((seen == null || !record.hasPartitionIn(seen.shape)) && keep(seen, record)) {
             return null;
         }
         try {
             synchronized (this) {
-                PartitionBuffer[] known = partitions;
+                Layout known = layout;
                 if (!forgotten) {
                     return known == null ? Exceptions.of(backpressure.closedBy()) : append(known, records);
                 }
@@ -143,29 +136,29 @@ final class TopicBuffers {
         return sender.buffers(topic).add(records);
     }
 
-    private @Nullable VarveException append(PartitionBuffer[] known, ConditionalBatch records) {
-        SortedSet<Integer> numbers = records.partitions(known.length);
+    private @Nullable VarveException append(Layout known, ConditionalBatch records) {
+        SortedSet<Integer> numbers = records.partitions(known.shape);
         if (numbers.size() != 1) {
             return Exceptions.of(ConditionalBatch.notOnePartition(topic, numbers));
         }
-        if (numbers.first() >= known.length) {
-            return Exceptions.of(Reasons.missingPartition(topic, numbers.first(), known.length));
+        if (numbers.first() >= known.buffers.length) {
+            return Exceptions.of(Reasons.missingPartition(topic, numbers.first(), known.buffers.length));
         }
         for (var item : records.items) {
-            ErrorDetails refusal = refusal(item.timestampMs(), item.key(), item.headers());
+            ErrorDetails refusal = refusal(known.shape, item.timestampMs(), item.key(), item.headers());
             if (refusal != null) {
                 return Exceptions.of(refusal);
             }
         }
-        PartitionBuffer buffer = known[numbers.first()];
+        PartitionBuffer buffer = known.buffers[numbers.first()];
         int needed = records.sizeUpperBound();
-        int bytes = Math.min(needed, maxBatchBytes);
+        int bytes = Math.min(needed, known.shape.maxBatchBytes());
         budget.reserve(bytes); // The caller has waited for this memory.
         PartitionBuffer.Append result = buffer.append(records, bytes);
         sender.look(buffer);
         return switch (result) {
             case CLOSED -> Exceptions.of(backpressure.closedBy());
-            case TOO_LARGE -> Exceptions.of(tooLarge("a conditional append", "", needed, bytes));
+            case TOO_LARGE -> Exceptions.of(Reasons.tooLarge(topic, "a conditional append", "", needed, bytes));
             default -> null;
         };
     }
@@ -175,14 +168,13 @@ final class TopicBuffers {
         return bytes == null ? null : bytes.clone();
     }
 
-    private boolean keep(KeptRecord record) {
+    private boolean keep(@Nullable Layout seen, KeptRecord record) {
         boolean ask;
         synchronized (this) {
-            if (partitions != null || closed || forgotten) {
+            if (layout != seen || closed || forgotten) {
                 return false;
             }
-            routed = new CompletableFuture<>();
-            kept.add(new Waiting(record, System.nanoTime(), routed));
+            kept.add(new Waiting(record, System.nanoTime(), new CompletableFuture<>()));
             ask = !requesting;
             requesting = true;
         }
@@ -193,7 +185,7 @@ final class TopicBuffers {
     }
 
     private @Nullable VarveException append(
-            PartitionBuffer[] known,
+            Layout current,
             @Nullable Integer partition,
             long timestampMs,
             byte @Nullable [] key,
@@ -202,17 +194,19 @@ final class TopicBuffers {
             Object waiter,
             boolean hurry,
             boolean forced) {
-        int number = partition != null ? partition : partitionOf(key, known.length);
+        PartitionBuffer[] known = current.buffers;
+        int number = current.shape.partitionOf(partition, key, sticky.get());
         if (number >= known.length) {
             return Exceptions.of(Reasons.missingPartition(topic, number, known.length));
         }
-        ErrorDetails refusal = refusal(timestampMs, key, headers);
+        ErrorDetails refusal = refusal(current.shape, timestampMs, key, headers);
         if (refusal != null) {
             return Exceptions.of(refusal);
         }
-        Choice choice = partition == null && key == null && known.length > 1 ? Choice.STICKY : Choice.GIVEN;
+        Choice choice =
+                partition != null ? Choice.NAMED : key == null && known.length > 1 ? Choice.STICKY : Choice.GIVEN;
         int needed = sizeUpperBound(key, value, headers);
-        int batchBytes = batchLimit(known[number], needed);
+        int batchBytes = Math.min(batchLimit(known[number], needed), current.shape.maxBatchBytes());
         int reserved = 0;
         while (true) {
             PartitionBuffer buffer = known[number];
@@ -241,7 +235,7 @@ final class TopicBuffers {
                     if (forced) {
                         budget.reserve(batchBytes); // The sender thread frees memory, so it must not wait.
                     } else {
-                        if (choice != Choice.GIVEN && buffer.isShareFull()) {
+                        if (!choice.isFixed() && buffer.isShareFull()) {
                             number = moveToOtherLeader(number, known);
                             choice = Choice.MOVED;
                         }
@@ -253,17 +247,14 @@ final class TopicBuffers {
                     reserved = batchBytes;
                 }
                 case TOO_LARGE -> {
-                    return Exceptions.of(tooLarge("a record", ", " + RecordLabel.key(key) + ",", needed, batchBytes));
+                    return Exceptions.of(
+                            Reasons.tooLarge(topic, "a record", ", " + RecordLabel.key(key) + ",", needed, batchBytes));
                 }
                 case CLOSED -> {
                     return addAgain(partition, timestampMs, key, value, headers, waiter, hurry);
                 }
             }
         }
-    }
-
-    private int partitionOf(byte @Nullable [] key, int count) {
-        return key != null ? Murmur2.partitionOf(key, count) : Math.min(sticky.get(), count - 1);
     }
 
     /** Sends keyless records to the next partition whose leader's share has room, if there is one. */
@@ -280,15 +271,16 @@ final class TopicBuffers {
 
     private int batchLimit(PartitionBuffer buffer, int recordBytes) {
         int fullBytes = buffer.hasBacklog() ? batchSize.backlogBytes(buffer.roundTripNanos) : batchSize.bytes();
-        return Math.min(Math.max(fullBytes, recordBytes), maxBatchBytes);
+        return Math.max(fullBytes, recordBytes);
     }
 
     /** Returns why the topic's configs do not allow a record, or null if they do. */
-    private @Nullable ErrorDetails refusal(long timestampMs, byte @Nullable [] key, List<Header> headers) {
-        if (key == null && compacted) {
-            return withoutKey();
+    private @Nullable ErrorDetails refusal(
+            TopicShape shape, long timestampMs, byte @Nullable [] key, List<Header> headers) {
+        if (key == null && shape.compacted()) {
+            return Reasons.withoutKey(topic);
         }
-        return DeliveryTime.refusal(topic, allowsDelays, retentionMs, headers, timestampMs); // Q14
+        return DeliveryTime.refusal(topic, shape.allowsDelays(), shape.retentionMs(), headers, timestampMs); // Q14
     }
 
     /** Chooses another sticky partition, unless another thread has just done so, and returns it. */
@@ -299,45 +291,66 @@ final class TopicBuffers {
     }
 
     /**
-     * Applies the topic's metadata. The kept records go to their partitions first, so that no later record overtakes them.
+     * Takes the core's shape. The records of a deleted topic of this name, and then the kept ones, go to their partitions
+     * first, so that no later record overtakes them.
      *
-     * @param refused receives each kept record that cannot be appended
+     * @param unsent the deleted topic's batches that the core has given up
      */
-    synchronized void publish(TopicMetadata metadata, BufferFactory factory, Refused refused) {
-        PartitionBuffer[] before = partitions;
-        int had = before == null ? 0 : before.length;
-        int count = metadata.getPartitionsCount();
-        maxBatchBytes = metadata.getMaxMessageBytes() > 0 ? metadata.getMaxMessageBytes() : NO_LIMIT;
-        compacted = metadata.getCompacted();
-        retentionMs = metadata.getRetentionMs();
-        allowsDelays = metadata.getDelayedDelivery();
-        if (count <= had || closed) {
+    synchronized void publish(
+            TopicShape shape, List<RecordBatch> unsent, BufferFactory factory, Callbacks callbacks, Counts counts) {
+        if (closed) {
             return;
         }
-        PartitionBuffer[] now = before == null ? new PartitionBuffer[count] : Arrays.copyOf(before, count);
-        for (int i = had; i < count; i++) {
-            now[i] = factory.create(i);
-        }
-        for (PartitionBuffer buffer : now) {
-            buffer.shareMemoryWith(count);
-        }
-        if (before == null) {
-            sticky.set(ThreadLocalRandom.current().nextInt(count));
-        }
-        for (Waiting waiting : kept) {
-            KeptRecord r = waiting.record;
-            budget.release(r.reservedBytes);
-            VarveException error = r.waiter instanceof ConditionalBatch records
-                    ? append(now, records)
-                    : append(now, r.partition, r.timestampMs, r.key, r.value, r.headers, r.waiter, r.hurry, true);
-            if (error != null) {
-                refused.report(r.waiter, error);
+        Layout before = layout;
+        List<RecordBatch> moving = new ArrayList<>(unsent);
+        if (before != null && !before.shape.id().equals(shape.id())) {
+            counts.reroutes.incrementAndGet();
+            for (PartitionBuffer buffer : before.buffers) {
+                buffer.close();
+                buffer.forgotten = true;
+                buffer.sealAll(moving);
             }
+            before = null;
         }
-        requesting = false;
-        partitions = now;
-        kept.forEach(waiting -> waiting.routed.complete(null));
-        kept.clear();
+        Layout now = new Layout(shape, grow(before == null ? new PartitionBuffer[0] : before.buffers, shape, factory));
+        if (before == null) {
+            sticky.set(ThreadLocalRandom.current().nextInt(shape.partitionCount()));
+        }
+        moving.sort(Comparator.comparingLong(batch -> batch.openedNanos));
+        for (RecordBatch batch : moving) {
+            batch.unpack().forEach(record -> route(now, record, callbacks, counts));
+            batch.origin.discard(batch);
+        }
+        long graceStart = System.nanoTime() - Cluster.UNKNOWN_TOPIC_GRACE.toNanos();
+        // A partition that was just added takes a moment to be known everywhere.
+        List<Waiting> due = kept.stream()
+                .filter(waiting -> waiting.record.hasPartitionIn(shape) || waiting.sinceNanos - graceStart <= 0)
+                .toList();
+        due.forEach(waiting -> route(now, waiting.record, callbacks, counts));
+        layout = now;
+        due.forEach(waiting -> waiting.routed.complete(null));
+        kept.removeIf(waiting -> waiting.routed.isDone());
+        requesting = !kept.isEmpty();
+    }
+
+    private static PartitionBuffer[] grow(PartitionBuffer[] before, TopicShape shape, BufferFactory factory) {
+        PartitionBuffer[] now = new PartitionBuffer[shape.partitionCount()];
+        for (int i = 0; i < now.length; i++) {
+            now[i] = i < before.length ? before[i] : factory.create(i);
+            now[i].shareMemoryWith(now.length);
+        }
+        return now;
+    }
+
+    private void route(Layout now, KeptRecord r, Callbacks callbacks, Counts counts) {
+        budget.release(r.reservedBytes);
+        VarveException error = r.waiter instanceof ConditionalBatch records
+                ? append(now, records)
+                : append(now, r.partition, r.timestampMs, r.key, r.value, r.headers, r.waiter, r.hurry, true);
+        if (error != null) {
+            counts.recordsFailed.increment();
+            callbacks.refuse(r.waiter, error);
+        }
     }
 
     /** Fails the kept records that have waited at least for the given time, and returns whether others remain. */
@@ -349,13 +362,11 @@ final class TopicBuffers {
         kept.subList(0, expired.size()).clear();
         requesting = !kept.isEmpty();
         expired.forEach(waiting -> budget.release(waiting.record.reservedBytes)); // A callback may need this memory.
-        callbacks.run(() -> {
-            for (Waiting waiting : expired) {
-                counts.recordsFailed.increment();
-                Waiters.failed(waiting.record.waiter, error);
-                waiting.routed.complete(null);
-            }
-        });
+        for (Waiting waiting : expired) {
+            counts.recordsFailed.increment();
+            callbacks.refuse(waiting.record.waiter, error);
+            waiting.routed.complete(null);
+        }
         return requesting;
     }
 
@@ -387,37 +398,12 @@ final class TopicBuffers {
 
     /** Returns a future that completes when the currently kept records have been routed or have failed. */
     synchronized CompletableFuture<Void> routed() {
-        return routed;
+        return CompletableFuture.allOf(kept.stream().map(Waiting::routed).toArray(CompletableFuture<?>[]::new));
     }
 
     private static int sizeUpperBound(byte @Nullable [] key, byte @Nullable [] value, List<Header> headers) {
         return BatchBuilder.sizeUpperBound(
                 key == null ? 0 : key.length, value == null ? 0 : value.length, headers, ClientHeaders.ACCESS);
-    }
-
-    private ErrorDetails tooLarge(String what, String label, int neededBytes, int limitBytes) {
-        return new ErrorDetails(
-                ErrorCode.INVALID_ARGUMENT,
-                "MESSAGE_TOO_LARGE",
-                what + " of up to " + Sizes.of(neededBytes, limitBytes) + label + " is larger than the "
-                        + Sizes.of(limitBytes, neededBytes) + " that topic " + topic + " accepts in a batch",
-                "send smaller records, or increase the topic's max.message.bytes",
-                false,
-                Outcome.NOT_APPLIED,
-                Map.of("topic", topic, "limit", Integer.toString(limitBytes), "actual", Integer.toString(neededBytes)),
-                null);
-    }
-
-    private ErrorDetails withoutKey() {
-        return new ErrorDetails(
-                ErrorCode.INVALID_ARGUMENT,
-                "INVALID_RECORD",
-                "topic " + topic + " is compacted and keeps the last record of each key, but this record has no key",
-                "give the record a key, or set cleanup.policy=delete",
-                false,
-                Outcome.NOT_APPLIED,
-                Map.of("topic", topic),
-                null);
     }
 
     static ErrorDetails closed() {
@@ -444,12 +430,10 @@ final class TopicBuffers {
         PartitionBuffer create(int partition);
     }
 
-    /** Receives the failure of a kept record. */
-    interface Refused {
-        void report(Object waiter, VarveException error);
-    }
+    /** A shape, and a buffer for each of its partitions. A send reads both at once. */
+    private record Layout(TopicShape shape, PartitionBuffer[] buffers) {}
 
-    /** A kept record, with the future for which a flush waits if no later record is kept yet. */
+    /** A kept record, with the future for which a flush waits. */
     private record Waiting(KeptRecord record, long sinceNanos, CompletableFuture<Void> routed) {}
 
     /** A record whose partition cannot be chosen yet. */
@@ -461,5 +445,15 @@ final class TopicBuffers {
             List<Header> headers,
             Object waiter,
             long reservedBytes,
-            boolean hurry) {}
+            boolean hurry) {
+        static KeptRecord of(ConditionalBatch records, long reservedBytes) {
+            return new KeptRecord(null, 0, null, null, List.of(), records, reservedBytes, true);
+        }
+
+        boolean hasPartitionIn(TopicShape shape) {
+            return waiter instanceof ConditionalBatch records
+                    ? records.partitions(shape).tailSet(shape.partitionCount()).isEmpty()
+                    : partition == null || partition < shape.partitionCount();
+        }
+    }
 }

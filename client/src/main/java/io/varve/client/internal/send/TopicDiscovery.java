@@ -10,17 +10,20 @@ import io.varve.client.internal.Exceptions;
 import io.varve.client.internal.ProducerSettings;
 import io.varve.client.internal.TlsFailures;
 import io.varve.client.internal.TopicViews;
+import io.varve.client.internal.producer.Batch;
 import io.varve.client.internal.producer.ProducerCore;
+import io.varve.client.internal.producer.ProducerPort;
 import io.varve.client.internal.producer.TopicView;
 import io.varve.proto.v1.TopicMetadata;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the partitions of a producer's topics, passes their metadata to the core and to the buffers, and forgets idle
+ * Finds the partitions of a producer's topics, passes their metadata to the core and its shapes to the buffers, and forgets idle
  * topics. <i>Confined to the sender thread</i>, except for the methods that only post.
  */
 final class TopicDiscovery implements Cluster.TopicListener {
@@ -98,10 +101,9 @@ final class TopicDiscovery implements Cluster.TopicListener {
     public void changed(Set<String> names) {
         mailbox.post(() -> {
             for (String name : names) {
-                TopicBuffers topic = topics.get(name);
                 TopicMetadata known = context.cluster().known(name);
-                if (topic != null && known != null && !stopped) {
-                    publish(topic, known);
+                if (topics.containsKey(name) && known != null && !stopped) {
+                    publish(known);
                 }
             }
         });
@@ -125,17 +127,14 @@ final class TopicDiscovery implements Cluster.TopicListener {
         context.cluster()
                 .refresh(topic)
                 .whenComplete((metadata, failure) -> mailbox.post(() -> {
-                    TopicBuffers known = topics.get(topic);
-                    if (known == null) {
+                    if (!topics.containsKey(topic)) {
                         return;
                     }
                     if (metadata == null) {
                         core.metadataFailed(
                                 topic, ClientContext.asVarveException(failure).details(), System.nanoTime());
-                    } else if (!metadata.hasError()) {
-                        publish(known, metadata);
                     } else {
-                        core.metadata(TopicViews.of(metadata), System.nanoTime());
+                        publish(metadata);
                     }
                 }));
     }
@@ -172,24 +171,29 @@ final class TopicDiscovery implements Cluster.TopicListener {
                 failUnrouted(topic, Errors.of(metadata.getError()).withOutcome(Outcome.NOT_APPLIED));
             }
         } else {
-            publish(topic, metadata);
+            topic.missingSinceNanos = 0;
+            publish(metadata);
+            if (!topic.routed().isDone() && !stopped) {
+                context.timer().after(RETRY_NANOS, () -> ask(topic));
+            }
         }
     }
 
-    private void publish(TopicBuffers topic, TopicMetadata metadata) {
-        TopicView view = TopicViews.of(metadata);
-        core.metadata(view, System.nanoTime());
+    private void publish(TopicMetadata metadata) {
+        core.metadata(TopicViews.of(metadata), System.nanoTime());
+    }
+
+    /** See {@link ProducerPort#route}. */
+    void route(TopicView view, List<Batch> unsent) {
+        TopicBuffers topic = Objects.requireNonNull(topics.get(view.name()));
         topic.publish(
-                metadata,
+                Objects.requireNonNull(view.shape()),
+                unsent.stream().map(batch -> (RecordBatch) batch.content()).toList(),
                 partition -> buffers.create(topic.topic, partition),
-                (waiter, error) -> callbacks.run(() -> {
-                    counts.recordsFailed.increment();
-                    Waiters.failed(waiter, error);
-                }));
+                callbacks,
+                counts);
         for (PartitionBuffer buffer : topic.partitions()) {
-            if (buffer.partition < view.partitions().size()) {
-                buffer.setLeader(view.partitions().get(buffer.partition).node());
-            }
+            buffer.setLeader(view.partitions().get(buffer.partition).node());
         }
     }
 

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * Simulates a producer core and nodes that lose, delay and refuse requests, from one seed. A node may process the requests of a broken
  * connection later, leaders change, unacknowledged log tails are truncated, and the producer forgets its topic while that is idle.
  */
-final class ProducerSimulation implements ProducerPort {
+class ProducerSimulation implements ProducerPort {
     private static final String TOPIC = "t";
     private static final long MS = 1_000_000;
     private static final int NODES = 3;
@@ -32,7 +32,7 @@ final class ProducerSimulation implements ProducerPort {
     final Random random;
     final boolean idempotent;
     final ProducerCore core;
-    final List<SimulatedLog> logs = new ArrayList<>();
+    List<SimulatedLog> logs = new ArrayList<>();
     final List<List<Integer>> collecting = new ArrayList<>();
     final List<Long> openSince = new ArrayList<>();
     final Map<Integer, Stream> streams = new TreeMap<>();
@@ -84,7 +84,7 @@ final class ProducerSimulation implements ProducerPort {
             default -> core.flush(now);
         }
         if (now / MS % 5 == 0 && collecting.stream().allMatch(List::isEmpty) && core.mayForget(TOPIC)) {
-            core.forget(Set.of(TOPIC));
+            forget();
         }
         if (healthy) {
             processOne();
@@ -96,23 +96,31 @@ final class ProducerSimulation implements ProducerPort {
 
     // ---- the application ----
 
-    private void produce() {
+    void forget() {
+        core.forget(Set.of(TOPIC));
+    }
+
+    void produce() {
         int partition = random.nextInt(logs.size());
         List<Batch> full = new ArrayList<>();
         for (int i = random.nextInt(4); i >= 0; i--) {
-            List<Integer> open = collecting.get(partition);
-            if (open.isEmpty()) {
-                openSince.set(partition, now);
-            }
-            open.add(nextRecord++);
-            if (open.size() == 3) {
-                seal(TOPIC, partition, full);
-            }
+            collect(partition, nextRecord++, full);
         }
         reportOpen(partition, full);
     }
 
-    private void reportOpen(int partition, List<Batch> full) {
+    void collect(int partition, int record, List<Batch> full) {
+        List<Integer> open = collecting.get(partition);
+        if (open.isEmpty()) {
+            openSince.set(partition, now);
+        }
+        open.add(record);
+        if (open.size() == 3) {
+            seal(TOPIC, partition, full);
+        }
+    }
+
+    void reportOpen(int partition, List<Batch> full) {
         boolean open = !collecting.get(partition).isEmpty();
         long since = openSince.get(partition);
         core.collected(
@@ -146,16 +154,14 @@ final class ProducerSimulation implements ProducerPort {
             core.metadataFailed(TOPIC, error("NETWORK_EXCEPTION", true, Outcome.NOT_APPLIED), now);
             return;
         }
-        core.metadata(
-                new TopicView(
-                        TOPIC,
-                        topicId,
-                        null,
-                        logs.stream()
-                                .map(l -> new TopicView.Leader(l.leader, l.leaderEpoch))
-                                .toList(),
-                        1 << 20),
-                now);
+        core.metadata(view(), now);
+    }
+
+    TopicView view() {
+        List<TopicView.Leader> leaders = logs.stream()
+                .map(l -> new TopicView.Leader(l.leader, l.leaderEpoch))
+                .toList();
+        return new TopicView(TOPIC, topicId, null, leaders, 1 << 20);
     }
 
     private void answerProducerId() {
@@ -192,10 +198,10 @@ final class ProducerSimulation implements ProducerPort {
     }
 
     private Answer process(int node, Request request) {
-        SimulatedLog log = logs.get(request.flight().partition());
-        if (!log.topicId.equals(request.flight().topicId())) {
+        if (!topicId.equals(request.flight().topicId())) {
             return new Answer("UNKNOWN_TOPIC_ID", null);
         }
+        SimulatedLog log = logs.get(request.flight().partition());
         if (log.leader != node) {
             return new Answer("NOT_LEADER_OR_FOLLOWER", null);
         }
@@ -239,7 +245,9 @@ final class ProducerSimulation implements ProducerPort {
         if (!strays.isEmpty()) {
             // The delayed requests of one connection keep their order.
             Request r = strays.remove(0);
-            process(logs.get(r.flight().partition()).leader, r);
+            if (topicId.equals(r.flight().topicId())) {
+                process(logs.get(r.flight().partition()).leader, r);
+            }
         }
     }
 
@@ -341,6 +349,11 @@ final class ProducerSimulation implements ProducerPort {
     }
 
     @Override
+    public void route(TopicView view, List<Batch> unsent) {
+        require(unsent.isEmpty(), "gave up batches of a topic that was not recreated");
+    }
+
+    @Override
     public void allocateProducerId() {
         producerIdAsked = true;
     }
@@ -377,7 +390,7 @@ final class ProducerSimulation implements ProducerPort {
         }
     }
 
-    private static void require(boolean condition, String otherwise) {
+    static void require(boolean condition, String otherwise) {
         if (!condition) {
             throw new AssertionError(otherwise);
         }

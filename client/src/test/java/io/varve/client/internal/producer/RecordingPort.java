@@ -15,6 +15,7 @@ final class RecordingPort implements ProducerPort {
     final List<Batch> released = new ArrayList<>();
     final List<Batch> open = new ArrayList<>();
     final Map<Integer, Batch> openByPartition = new HashMap<>();
+    final List<Batch> unsent = new ArrayList<>();
     boolean full;
 
     @Override
@@ -46,6 +47,11 @@ final class RecordingPort implements ProducerPort {
     @Override
     public void refreshMetadata(String topic) {
         log.add("metadata " + topic);
+    }
+
+    @Override
+    public void route(TopicView view, List<Batch> batches) {
+        unsent.addAll(batches);
     }
 
     @Override

@@ -241,6 +241,14 @@ public final class SimProducer implements ProducerPort {
     }
 
     @Override
+    public void route(TopicView view, List<Batch> unsent) {
+        for (Batch batch : unsent) {
+            fail(batch, network("the topic was recreated").withOutcome(Outcome.NOT_APPLIED));
+            release(batch);
+        }
+    }
+
+    @Override
     public void allocateProducerId() {
         calls.call(anyNode(), new ClientRequest.ProducerId(), CALL_TIMEOUT_NANOS, answer -> {
             if (answer instanceof ClientAnswer.ProducerId granted) {

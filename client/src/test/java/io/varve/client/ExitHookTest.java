@@ -8,6 +8,7 @@ import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -19,13 +20,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Ends a program in several ways. Its JVM has no logging library, and none of the client's optional dependencies. */
 @Timeout(90)
 @Tag("slow")
-class ExitWarningTest extends GroupFixture {
-    ExitWarningTest() {
+class ExitHookTest extends GroupFixture {
+    ExitHookTest() {
         super(1);
     }
 
@@ -55,7 +57,24 @@ class ExitWarningTest extends GroupFixture {
         assertThat(output(start("close"))).isEqualTo("hooks: 1, then 0");
     }
 
+    @ParameterizedTest
+    @CsvSource({"return, 1000", "hook, 1010", "callback, 1000"})
+    void shouldSendPendingRecords(String how, int records) throws Exception {
+        assertThat(output(start(Sending.class, how))).isEmpty();
+        assertThat(cluster.topic("t").log(0).values()).hasSize(records);
+    }
+
+    @Test
+    void shouldPrintAFailureThatNothingHasTaken() throws Exception {
+        assertThat(output(start(Sending.class, "refused"))).contains("partition 9 of topic t does not exist");
+        assertThat(cluster.topic("t").log(0).values()).hasSize(1000);
+    }
+
     private Process start(String how) throws IOException {
+        return start(Program.class, how);
+    }
+
+    private Process start(Class<?> program, String how) throws IOException {
         String classPath = Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
                 .filter(entry -> !entry.matches(".*/(opentelemetry|micrometer|avro|logback)-[^/]*\\.jar"))
                 .collect(Collectors.joining(File.pathSeparator));
@@ -68,7 +87,7 @@ class ExitWarningTest extends GroupFixture {
                         "-Dslf4j.internal.verbosity=ERROR",
                         "-cp",
                         classPath,
-                        Program.class.getName(),
+                        program.getName(),
                         cluster.addresses(),
                         how)
                 .redirectErrorStream(true)
@@ -80,6 +99,38 @@ class ExitWarningTest extends GroupFixture {
             return new String(program.getInputStream().readAllBytes(), UTF_8);
         } finally {
             program.destroyForcibly().waitFor();
+        }
+    }
+
+    static final class Sending {
+        public static void main(String[] args) throws Exception {
+            VarveClient client = VarveClient.builder().bootstrap(args[0]).build();
+            var producer = client.producer(Serde.string(), Serde.string())
+                    .linger(Duration.ofSeconds(29))
+                    .build();
+            send(producer, 1000);
+            var refused = ProducerRecord.<String, String>of("t", "v").partition(9);
+            switch (args[1]) {
+                case "refused" -> producer.send(refused);
+                case "callback" -> {
+                    producer.send(refused, (stored, error) -> System.exit(0));
+                    new CountDownLatch(1).await();
+                }
+                case "hook" -> {
+                    List<Thread> ours = Program.hooks();
+                    Runtime.getRuntime().addShutdownHook(new Thread(() -> {
+                        ours.forEach(Program::outlast);
+                        send(producer, 10);
+                    }));
+                }
+                default -> {}
+            }
+        }
+
+        private static void send(Producer<String, String> producer, int records) {
+            for (int i = 0; i < records; i++) {
+                producer.send(ProducerRecord.<String, String>of("t", "v").partition(0));
+            }
         }
     }
 
@@ -123,10 +174,14 @@ class ExitWarningTest extends GroupFixture {
 
         /** Like a web server that first finishes its requests, this hook outlasts the client's. */
         private static void closeAfter(Thread hook, VarveClient client) {
+            outlast(hook);
+            client.close();
+        }
+
+        private static void outlast(Thread hook) {
             while (hook.getState() != Thread.State.TERMINATED) {
                 LockSupport.parkNanos(10_000_000);
             }
-            client.close();
         }
 
         private static List<Thread> hooks() throws ReflectiveOperationException {
