@@ -240,9 +240,10 @@ public interface Consumer<K, V> extends AutoCloseable {
 
     /**
      * Closes the consumer. A poll that is blocked in another thread throws
-     * {@link io.varve.client.errors.WakeupException}. A consumer with a group commits its positions if auto-commit is
-     * enabled, and leaves the group. If the coordinator does not respond, this takes several seconds. Closing a closed
-     * consumer has no effect. <i>Thread-safe.</i>
+     * {@link io.varve.client.errors.WakeupException}. A consumer with a group commits if
+     * {@link ConsumerBuilder#autoCommit} is enabled, and leaves the group, also on an interrupted thread. If the
+     * coordinator does not respond, this takes several seconds. Closing a closed consumer has no effect.
+     * <i>Thread-safe.</i>
      */
     @Override
     void close();

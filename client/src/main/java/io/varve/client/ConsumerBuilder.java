@@ -71,8 +71,10 @@ public final class ConsumerBuilder<K, V> {
     /**
      * Enables automatic offset commits. The default is false, which means that the application calls
      * {@link Consumer#commit()} after it has processed records. If enabled, {@link Consumer#poll} commits the records
-     * that earlier polls returned, about once per second. The consumer also commits when partitions are revoked and in
-     * {@link Consumer#close}. Requires a {@link #group}.
+     * that earlier polls returned, about once per second. The consumer also commits when partitions are revoked.
+     * {@link Consumer#close} commits the records of the last poll only as far as a loop or {@code forEach} has passed
+     * them, so that an exception skips nothing. Commit manually if a loop only collects records for later. Requires a
+     * {@link #group}.
      */
     public ConsumerBuilder<K, V> autoCommit(boolean value) {
         autoCommit = value;
@@ -94,6 +96,9 @@ public final class ConsumerBuilder<K, V> {
      * Sets where the consumer starts in a partition that has no committed offset and no position from a seek. This is
      * similar to Kafka's {@code auto.offset.reset}. The default is {@link Start#NONE}, with which {@link Consumer#poll}
      * throws an exception for such a partition.
+     *
+     * <p>A member of a group commits this start before it reads, so it applies only once. A partition that appears while
+     * the group reads its topic starts at its beginning.
      */
     public ConsumerBuilder<K, V> startFrom(Start value) {
         start = value;

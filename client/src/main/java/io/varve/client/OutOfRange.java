@@ -10,7 +10,8 @@ public enum OutOfRange {
      * {@link Consumer#poll} throws an exception until the application seeks. It throws
      * {@link io.varve.client.errors.OffsetOutOfRangeException} if the position is out of range,
      * {@link io.varve.client.errors.LogTruncationException} if records that the consumer has read were truncated, and
-     * {@link io.varve.client.errors.UnknownTopicIdException} if the topic was deleted and recreated.
+     * {@link io.varve.client.errors.UnknownTopicIdException} if a manually assigned topic was deleted and recreated. A
+     * member of a group gets the new topic's partitions in a rebalance.
      */
     FAIL,
     /**
