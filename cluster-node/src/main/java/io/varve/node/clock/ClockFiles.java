@@ -7,6 +7,7 @@ import io.varve.storage.file.DescriptorShortage;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.SmallFile;
 import java.io.IOException;
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,7 +22,8 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  * retention-clock  VRVRCLK1  millis int64
- * clock-gaps       VRVGAPS1  millis int64; for each gap: startMillis int64, endMillis int64
+ * clock-gaps       VRVGAPS2  millis int64; stepsBack int64; for each gap: startMillis int64, endMillis int64
+ *                  VRVGAPS1  the same without stepsBack, as release 0.6.0 wrote it
  * </pre>
  *
  * <i>Confined to one thread at a time.</i>
@@ -29,7 +31,8 @@ import org.slf4j.LoggerFactory;
 public final class ClockFiles {
     private static final Logger LOG = LoggerFactory.getLogger(ClockFiles.class);
     private static final long RETENTION_MAGIC = 0x5652_5652_434c_4b31L;
-    private static final long GAPS_MAGIC = 0x5652_5647_4150_5331L;
+    private static final long GAPS_1_MAGIC = 0x5652_5647_4150_5331L;
+    private static final long GAPS_MAGIC = 0x5652_5647_4150_5332L;
 
     private final FileStore files;
     private final Path retentionFile;
@@ -46,6 +49,7 @@ public final class ClockFiles {
             return files.exists(gapsFile) ? Stored.CLEARED : Stored.NOTHING;
         }
         return read(gapsFile, GAPS_MAGIC)
+                .or(() -> read(gapsFile, GAPS_1_MAGIC))
                 .or(() -> read(retentionFile, RETENTION_MAGIC))
                 .orElse(Stored.NOTHING);
     }
@@ -53,21 +57,21 @@ public final class ClockFiles {
     private Optional<Stored> read(Path file, long magic) {
         try {
             return DescriptorShortage.retry(() -> SmallFile.read(files, file, magic))
-                    .filter(content -> content.remaining() % (2 * Long.BYTES) == Long.BYTES)
-                    .map(ClockFiles::decode);
-        } catch (IOException e) {
+                    .map(content -> decode(content, magic == GAPS_MAGIC));
+        } catch (IOException | BufferUnderflowException e) {
             LOG.warn("could not read {}, so the node starts without it: {}", file, e.toString());
             return Optional.empty();
         }
     }
 
-    private static Stored decode(ByteBuffer content) {
+    private static Stored decode(ByteBuffer content, boolean hasStepsBack) {
         long millis = content.getLong();
+        long stepsBack = hasStepsBack ? content.getLong() : 0;
         List<Gap> gaps = new ArrayList<>();
         while (content.hasRemaining()) {
             gaps.add(new Gap(content.getLong(), content.getLong()));
         }
-        return new Stored(millis, List.copyOf(gaps), false);
+        return new Stored(millis, List.copyOf(gaps), stepsBack, false);
     }
 
     /** Writes {@code retention-clock} first, so that a crash does not look like its deletion. */
@@ -75,8 +79,8 @@ public final class ClockFiles {
         ByteBuffer time = ByteBuffer.allocate(Long.BYTES).putLong(reading.millis() - reading.gapMillis());
         SmallFile.replace(files, retentionFile, RETENTION_MAGIC, time.flip());
         ByteBuffer all =
-                ByteBuffer.allocate(Long.BYTES * (1 + 2 * reading.gaps().size()));
-        all.putLong(reading.millis());
+                ByteBuffer.allocate(Long.BYTES * (2 + 2 * reading.gaps().size()));
+        all.putLong(reading.millis()).putLong(reading.stepsBack());
         reading.gaps().forEach(gap -> all.putLong(gap.startMillis()).putLong(gap.endMillis()));
         SmallFile.replace(files, gapsFile, GAPS_MAGIC, all.flip());
     }

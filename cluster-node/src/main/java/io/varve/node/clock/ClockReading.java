@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param millis the cluster time, or 0 on a newly formatted node before its first range
  * @param nanos the monotonic time of the tick
+ * @param stepsBack counts the steps back that the cluster time has taken (K14)
  * @param isSettled whether this process has had a range (K4)
  * @param range null while no majority of the voters answers
  */
@@ -18,6 +19,7 @@ public record ClockReading(
         long millis,
         long nanos,
         List<Gap> gaps,
+        long stepsBack,
         boolean isSettled,
         @Nullable Range range) {
     /** A local clock that agrees this well is used as it is, so that timestamps match those of local programs. */
@@ -30,6 +32,10 @@ public record ClockReading(
 
     /** From the latest time that a majority of the voters' clocks has reached to the earliest that a majority has not passed (K3). */
     public record Range(long earliestMillis, long latestMillis) {}
+
+    ClockReading withStepsBack(long count) {
+        return new ClockReading(millis, nanos, gaps, count, isSettled, range);
+    }
 
     /** Returns the cluster time at a later monotonic time. */
     public long millisAt(long nowNanos) {

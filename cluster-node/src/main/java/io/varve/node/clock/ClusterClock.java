@@ -14,7 +14,7 @@ public final class ClusterClock implements LoopClock {
 
     public ClusterClock(LoopClock local) {
         this.local = local;
-        this.reading = new ClockReading(0, local.nanoTime(), List.of(), false, null);
+        this.reading = new ClockReading(0, local.nanoTime(), List.of(), 0, false, null);
     }
 
     @Override

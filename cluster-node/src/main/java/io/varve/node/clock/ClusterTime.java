@@ -53,9 +53,9 @@ public final class ClusterTime {
      * @param millis the cluster time, or 0 if none is stored
      * @param isCleared whether an operator has cleared the gaps, in which case those of the voters are not copied
      */
-    public record Stored(long millis, List<Gap> gaps, boolean isCleared) {
-        public static final Stored NOTHING = new Stored(0, List.of(), false);
-        public static final Stored CLEARED = new Stored(0, List.of(), true);
+    public record Stored(long millis, List<Gap> gaps, long stepsBack, boolean isCleared) {
+        public static final Stored NOTHING = new Stored(0, List.of(), 0, false);
+        public static final Stored CLEARED = new Stored(0, List.of(), 0, true);
     }
 
     /**
@@ -64,12 +64,13 @@ public final class ClusterTime {
      * @param wallMillis its uncorrected wall clock
      * @param clusterMillis its cluster time, or 0 if it has none yet
      */
-    public record Sample(long wallMillis, long clusterMillis, List<Gap> gaps, boolean isSettled) {
+    public record Sample(long wallMillis, long clusterMillis, List<Gap> gaps, long stepsBack, boolean isSettled) {
         public static Sample of(ClockReading reading, long localMillis, long nowNanos) {
             return new Sample(
                     reading.localOrStored(localMillis, nowNanos),
                     reading.millisAt(nowNanos),
                     reading.gaps(),
+                    reading.stepsBack(),
                     reading.isSettled());
         }
     }
@@ -91,7 +92,8 @@ public final class ClusterTime {
     public ClusterTime(int self, Stored stored, long nowNanos) {
         this.self = self;
         this.copiesGaps = !stored.isCleared();
-        this.reading = new ClockReading(stored.millis(), nowNanos, stored.gaps(), false, null); // K4
+        this.reading =
+                new ClockReading(stored.millis(), nowNanos, stored.gaps(), stored.stepsBack(), false, null); // K4
     }
 
     public ClockReading reading() {
@@ -117,6 +119,7 @@ public final class ClusterTime {
             }
             clamp(range);
             follow(range, voters.size() / 2 + 1);
+            coverMissedStepsBack();
         }
         return reading;
     }
@@ -145,7 +148,7 @@ public final class ClusterTime {
                 ? Gaps.union(reading.gaps(), List.of(new Gap(reading.millis() + ClockReading.AGING_MILLIS, millis)))
                 : Gaps.shrunk(reading.gaps(), elapsed);
         long nanos = reading.nanos() + elapsed * NANOS_PER_MILLI; // This carries the fraction of a millisecond.
-        reading = new ClockReading(millis, nanos, gaps, reading.isSettled(), range);
+        reading = new ClockReading(millis, nanos, gaps, reading.stepsBack(), reading.isSettled(), range);
     }
 
     /**
@@ -159,7 +162,7 @@ public final class ClusterTime {
         List<Gap> gaps = reading.gaps();
         for (Received one : samples.values()) {
             if (copiesGaps && one.sample.clusterMillis != 0) {
-                long theirs = one.earliest(one.sample.clusterMillis, nanos);
+                long theirs = clusterMillis(one);
                 running = one.sample.isSettled ? Math.max(running, theirs) : running;
                 stored = Math.min(stored, theirs);
                 gaps = Gaps.union(gaps, one.sample.gaps);
@@ -167,7 +170,7 @@ public final class ClusterTime {
         }
         long millis = running != 0 ? running : stored != Long.MAX_VALUE ? stored : range.earliestMillis();
         clearedMillis = copiesGaps ? 0 : millis;
-        reading = new ClockReading(millis, nanos, Gaps.until(gaps, millis), true, range);
+        reading = new ClockReading(millis, nanos, Gaps.until(gaps, millis), reading.stepsBack(), true, range);
         if (running == 0) {
             skipDowntime(range, majority);
         }
@@ -180,7 +183,7 @@ public final class ClusterTime {
     private void skipDowntime(Range range, int majority) {
         long[] reached = samples.values().stream()
                 .mapToLong(one -> one.earliest(one.sample.wallMillis, reading.nanos()))
-                .map(millis -> millis < reading.millis() - MISSED_MILLIS ? Long.MAX_VALUE : millis)
+                .map(millis -> isBehind(millis, reading.millis()) ? Long.MAX_VALUE : millis)
                 .sorted()
                 .toArray();
         clamp(new Range(Math.min(reached[reached.length - majority], range.latestMillis()), range.latestMillis()));
@@ -194,6 +197,9 @@ public final class ClusterTime {
             move(range.earliestMillis(), Gaps.union(reading.gaps(), List.of(skipped)));
         } else if (millis > range.latestMillis() + TOLERANCE_MILLIS) {
             move(range.latestMillis(), Gaps.until(reading.gaps(), range.latestMillis()));
+            if (isBehind(reading.millis(), millis)) {
+                reading = reading.withStepsBack(reading.stepsBack() + 1); // K14
+            }
         }
     }
 
@@ -203,8 +209,9 @@ public final class ClusterTime {
      */
     private void follow(Range range, int majority) {
         Set<Copy> current = new HashSet<>();
+        long stepsBack = reading.stepsBack();
         samples.forEach((voter, one) -> {
-            long theirs = one.earliest(one.sample.clusterMillis, reading.nanos());
+            long theirs = clusterMillis(one);
             if (voter == self || !one.sample.isSettled || theirs > range.latestMillis() + TOLERANCE_MILLIS) {
                 return;
             }
@@ -212,13 +219,47 @@ public final class ClusterTime {
             for (Gap gap : one.sample.gaps) {
                 var copy = new Copy(voter, gap.endMillis());
                 current.add(copy);
-                boolean isReal = gap.endMillis() > clearedMillis && votersWithout(gap) < majority;
+                boolean isReal = gap.endMillis() > clearedMillis
+                        && (one.sample.stepsBack > stepsBack || votersWithout(gap) < majority);
                 if (isReal && copies.add(copy) && outside(reading.gaps(), gap) > MISSED_MILLIS) {
                     move(reading.millis(), Gaps.until(Gaps.union(reading.gaps(), List.of(gap)), reading.millis()));
                 }
             }
+            if (!isBehind(theirs, reading.millis())) {
+                reading = reading.withStepsBack(Math.max(reading.stepsBack(), one.sample.stepsBack)); // K14
+            }
         });
         copies.retainAll(current);
+    }
+
+    /**
+     * K14: a cluster time that is behind has usually been standing still, on a node that was down or asleep. If it has taken a step back that
+     * a voter with the present time has missed, it may have stamped records since, and the period up to the present is a gap.
+     */
+    private void coverMissedStepsBack() {
+        long earliest = Long.MAX_VALUE;
+        long seenByAll = Long.MAX_VALUE;
+        for (Received one : samples.values()) {
+            if (one.sample.isSettled && !isBehind(clusterMillis(one), reading.millis())) {
+                seenByAll = Math.min(seenByAll, one.sample.stepsBack);
+            }
+        }
+        for (Received one : samples.values()) {
+            if (one.sample.stepsBack > seenByAll) {
+                earliest = Math.min(earliest, clusterMillis(one));
+            }
+        }
+        if (isBehind(earliest, reading.millis())) {
+            move(reading.millis(), Gaps.union(reading.gaps(), List.of(new Gap(earliest, reading.millis()))));
+        }
+    }
+
+    private long clusterMillis(Received one) {
+        return one.earliest(one.sample.clusterMillis, reading.nanos());
+    }
+
+    private static boolean isBehind(long millis, long otherMillis) {
+        return millis < otherMillis - MISSED_MILLIS;
     }
 
     /** Counts the voters that have seen most of this period pass. One that has stopped answering may have recorded the gap since. */
@@ -235,6 +276,6 @@ public final class ClusterTime {
     }
 
     private void move(long millis, List<Gap> gaps) {
-        reading = new ClockReading(millis, reading.nanos(), gaps, true, reading.range());
+        reading = new ClockReading(millis, reading.nanos(), gaps, reading.stepsBack(), true, reading.range());
     }
 }

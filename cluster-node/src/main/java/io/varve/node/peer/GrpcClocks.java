@@ -71,6 +71,7 @@ public final class GrpcClocks {
                 .setClusterId(clusterId)
                 .setWallMs(sample.wallMillis())
                 .setClusterMs(sample.clusterMillis())
+                .setStepsBack(sample.stepsBack())
                 .setSettled(sample.isSettled());
         sample.gaps()
                 .forEach(gap ->
@@ -85,6 +86,7 @@ public final class GrpcClocks {
                 in.getGapsList().stream()
                         .map(gap -> new Gap(gap.getStartMs(), gap.getEndMs()))
                         .toList(),
+                in.getStepsBack(),
                 in.getSettled());
     }
 }

@@ -35,27 +35,27 @@ class ClockFilesTest {
     }
 
     private void store() throws IOException {
-        files().store(new ClockReading(TIME + 500, 0, GAPS, true, null));
+        files().store(new ClockReading(TIME + 500, 0, GAPS, 2, true, null));
     }
 
     @Test
     void shouldResumeWithTheStoredTimeAndGaps() throws IOException {
         assertThat(files().load()).isEqualTo(Stored.NOTHING);
         store();
-        assertThat(files().load()).isEqualTo(new Stored(TIME + 500, GAPS, false));
+        assertThat(files().load()).isEqualTo(new Stored(TIME + 500, GAPS, 2, false));
     }
 
     @Test
     void shouldResumeFromTheRetentionClockOfAnEarlierRelease() throws IOException {
         Files.write(directory.resolve("retention-clock"), RELEASED);
-        assertThat(files().load()).isEqualTo(new Stored(TIME, List.of(), false));
+        assertThat(files().load()).isEqualTo(new Stored(TIME, List.of(), 0, false));
     }
 
     @Test
     void shouldResumeWithTheGapsOfAnEarlierRelease() throws IOException {
         Files.write(directory.resolve("retention-clock"), RELEASED);
         Files.write(directory.resolve("clock-gaps"), RELEASED_GAPS);
-        assertThat(files().load()).isEqualTo(new Stored(TIME + 500, GAPS, false));
+        assertThat(files().load()).isEqualTo(new Stored(TIME + 500, GAPS, 0, false));
     }
 
     @Test
@@ -75,11 +75,11 @@ class ClockFilesTest {
     void shouldMakeNothingOlderWhenEitherFileIsDamaged() throws IOException {
         store();
         damage("retention-clock");
-        assertThat(files().load()).isEqualTo(new Stored(TIME + 500, GAPS, false));
+        assertThat(files().load()).isEqualTo(new Stored(TIME + 500, GAPS, 2, false));
 
         store();
         damage("clock-gaps");
-        assertThat(files().load()).isEqualTo(new Stored(TIME, List.of(), false));
+        assertThat(files().load()).isEqualTo(new Stored(TIME, List.of(), 0, false));
     }
 
     private void damage(String name) throws IOException {

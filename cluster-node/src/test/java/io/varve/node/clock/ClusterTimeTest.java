@@ -46,7 +46,7 @@ class ClusterTimeTest {
     private void stop(int... nodes) {
         for (int node : nodes) {
             ClockReading last = running.remove(node).reading();
-            disks.put(node, new Stored(last.millis(), last.gaps(), false));
+            disks.put(node, new Stored(last.millis(), last.gaps(), last.stepsBack(), false));
         }
     }
 
@@ -228,7 +228,7 @@ class ClusterTimeTest {
     void shouldDiscardASampleThatTookLongerThanASecond() {
         var time = new ClusterTime(1, Stored.NOTHING, 0);
         long late = ClusterTime.ROUND_TRIP_MAX_NANOS + 1;
-        time.onSample(2, new Sample(START, 0, List.of(), false), 0, late);
+        time.onSample(2, new Sample(START, 0, List.of(), 0, false), 0, late);
         assertThat(time.tick(voters, START, late).isSettled()).isFalse();
     }
 }

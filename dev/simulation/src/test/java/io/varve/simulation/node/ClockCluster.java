@@ -64,10 +64,14 @@ final class ClockCluster {
     void isolate(Node node, long millis) {
         for (Node other : nodes) {
             if (other != node) {
-                network.partition(node.id, other.id);
-                after(millis, () -> network.heal(node.id, other.id));
+                cut(node, other, millis);
             }
         }
+    }
+
+    void cut(Node node, Node other, long millis) {
+        network.partition(node.id, other.id);
+        after(millis, () -> network.heal(node.id, other.id));
     }
 
     boolean reaches(Node from, Node to) {

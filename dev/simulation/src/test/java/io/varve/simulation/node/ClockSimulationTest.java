@@ -27,7 +27,7 @@ class ClockSimulationTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {2523, 4321, 4948, 4955})
+    @ValueSource(longs = {2523, 4321, 4948, 4955, 10775, 10909, 13109})
     void shouldPassASeedThatOnceFailed(long seed) {
         run(seed, 1);
     }
@@ -123,6 +123,53 @@ class ClockSimulationTest {
         cluster.nodes.forEach(node -> node.jump(YEAR));
         cluster.run(15 * SECOND);
         assertThat(cluster.node(3).ages().of(stamp)).isLessThan(32 * SECOND);
+    }
+
+    @Test
+    void shouldKeepWhatWasStampedInThePastWhenANodeResumesFromAVoterThatMissedIt() {
+        ClockCluster cluster = running(3);
+        cluster.isolate(cluster.node(3), 15 * SECOND);
+        cluster.run(6 * SECOND);
+        cluster.nodes.forEach(node -> node.jump(-YEAR));
+        cluster.run(5 * SECOND);
+        long stamp = cluster.node(2).now();
+        cluster.node(1).kill();
+        cluster.node(2).kill();
+        cluster.nodes.forEach(node -> node.jump(YEAR));
+        cluster.run(5 * SECOND);
+        cluster.node(2).start();
+        cluster.run(3 * SECOND);
+        for (Node node : cluster.nodes.subList(1, 3)) {
+            assertTrueTime(cluster, node);
+            assertThat(node.ages().of(stamp)).as("%s", node).isLessThan(16 * SECOND);
+        }
+    }
+
+    @Test
+    void shouldKeepWhatAVoterStampsWhileOnlyItSeesAMajorityOfClocksThatAreBehind() {
+        ClockCluster cluster = running(3);
+        cluster.cut(cluster.node(1), cluster.node(2), HOUR);
+        cluster.run(6 * SECOND);
+        cluster.node(1).jump(-YEAR);
+        cluster.node(3).jump(-YEAR);
+        cluster.run(MINUTE);
+        long stamp = cluster.node(3).now();
+        cluster.run(SECOND);
+        assertTrueTime(cluster, cluster.node(2));
+        assertThat(stamp).isLessThan(cluster.trueMillis() - YEAR / 2);
+        assertThat(cluster.node(2).ages().of(stamp)).isLessThan(3 * SECOND);
+    }
+
+    @Test
+    void shouldNotCountOneNodesDowntimeAsAGapAfterAStepBackThatAllHaveTaken() {
+        ClockCluster cluster = running(3);
+        cluster.nodes.forEach(node -> node.jump(-HOUR));
+        cluster.run(5 * SECOND);
+        cluster.node(3).stop();
+        cluster.run(MINUTE);
+        cluster.node(3).start();
+        cluster.run(5 * SECOND);
+        cluster.nodes.forEach(node -> assertThat(node.ages().gaps()).isEmpty());
     }
 
     @Test
