@@ -65,7 +65,7 @@ class TieringAdviceIT extends OneNode {
 
         Files.writeString(manifest, "not a manifest");
         advice = awaitConflict("and enable it again");
-        operator.run(advice.command("topic alter"));
+        operator.run(advice.command("topic alter") + " -y");
         operator.run("topic alter orders --set remote.storage.enable=true");
         awaitUpload();
     }
