@@ -13,6 +13,18 @@ from pathlib import Path
 
 DEV = Path(__file__).resolve().parents[1]
 
+# dev/check gets no CPU between the start of the job with the pipe and the return of Popen.
+STARVED_CHECK = """
+import os, runpy, subprocess, time
+class Starved(subprocess.Popen):
+    def __init__(self, command, **options):
+        super().__init__(command, **options)
+        if "setsid" in str(command):
+            time.sleep(100)
+subprocess.Popen = Starved
+runpy.run_path(os.path.join(os.path.dirname(os.path.abspath(__file__)), "checkout/dev/check"), run_name="__main__")
+"""
+
 
 class CheckTest(unittest.TestCase):
     def setUp(self) -> None:
@@ -114,11 +126,18 @@ class CheckTest(unittest.TestCase):
         self.assertEqual((self.check("smoke"), self.verdicts()), ((3, ""), []))
 
     def test_an_interrupted_run_kills_its_processes_and_resumes(self) -> None:
+        self.interrupt_and_resume("dev/check")
+
+    def test_a_run_that_is_interrupted_while_it_starts_a_job_kills_that_job(self) -> None:
+        (self.outside / "starved").write_text(STARVED_CHECK)
+        self.interrupt_and_resume("../starved")
+
+    def interrupt_and_resume(self, program: str) -> None:
         pipe = self.outside / "pipe"
         os.mkfifo(pipe)
         self.job("a")
         self.job("b", f"[ -p {pipe} ] || exit 0; setsid -fw sh -c 'exec > {pipe}; sleep 100; echo survived'")
-        process = self.start("smoke")
+        process = self.start("smoke", program=program)
         with pipe.open() as detached_process:
             process.send_signal(signal.SIGTERM)
             self.assertEqual((process.wait(), detached_process.read()), (3, ""))
