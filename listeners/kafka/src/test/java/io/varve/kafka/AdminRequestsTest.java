@@ -99,6 +99,7 @@ class AdminRequestsTest {
                 .returns("delete", ConfigEntry::value)
                 .returns(true, ConfigEntry::isDefault)
                 .returns(ConfigEntry.ConfigType.LIST, ConfigEntry::type);
+        assertThat(configs(topic).get("dead.letter.sources").type()).isEqualTo(ConfigEntry.ConfigType.STRING);
 
         alter(topic, new AlterConfigOp(new ConfigEntry("cleanup.policy", "compact"), OpType.APPEND));
         alter(topic, new AlterConfigOp(new ConfigEntry("unclean.leader.election.enable", "false"), OpType.SET));

@@ -5,7 +5,6 @@ import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.topic.TopicConfigKey;
-import io.varve.metadata.topic.TopicConfigKey.Text;
 import io.varve.metadata.topic.TopicConfigKey.WholeNumber;
 import java.util.HashSet;
 import java.util.List;
@@ -49,10 +48,7 @@ final class GroupConfigRequests {
     }
 
     private static ConfigType type(TopicConfigKey key) {
-        if (key.kind() instanceof WholeNumber) {
-            return ConfigType.INT;
-        }
-        return key.kind() instanceof Text ? ConfigType.STRING : TopicConfigValues.type(key);
+        return key.kind() instanceof WholeNumber ? ConfigType.INT : TopicConfigValues.type(key);
     }
 
     static Change replace(List<AlterConfigsRequestData.AlterableConfig> configs) {

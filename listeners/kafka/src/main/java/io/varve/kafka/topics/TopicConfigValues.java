@@ -6,6 +6,7 @@ import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.metadata.topic.TopicConfigKey;
 import io.varve.metadata.topic.TopicConfigKey.OneOf;
 import io.varve.metadata.topic.TopicConfigKey.Ratio;
+import io.varve.metadata.topic.TopicConfigKey.Text;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -98,6 +99,9 @@ final class TopicConfigValues {
         }
         if (key.kind() instanceof OneOf oneOf) {
             return oneOf.words().contains("false") ? ConfigType.BOOLEAN : ConfigType.STRING;
+        }
+        if (key.kind() instanceof Text) {
+            return ConfigType.STRING;
         }
         if (key.kind() instanceof Ratio) {
             return ConfigType.DOUBLE;
