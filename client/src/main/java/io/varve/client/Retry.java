@@ -49,13 +49,15 @@ public record Retry(int times, Duration firstPause, Then then, String deadLetter
     }
 
     /**
-     * Returns a copy that writes a record to a dead-letter topic after its last attempt. The topic must exist; the
-     * write is retried until it succeeds.
+     * Returns a copy that writes a record to a dead-letter topic after its last attempt. The subscription creates the
+     * topic if it is missing. It ends if that is not permitted or the topic refuses every write, and it retries while the
+     * topic is unavailable.
      *
      * <p>The key, value and headers are preserved. These headers are added, all as text: {@code varve.dlq.topic},
      * {@code varve.dlq.partition}, {@code varve.dlq.offset}, {@code varve.dlq.timestamp} (in milliseconds),
      * {@code varve.dlq.group}, {@code varve.dlq.attempts}, {@code varve.dlq.error} (the exception's class) and
-     * {@code varve.dlq.message}.
+     * {@code varve.dlq.message} (up to 1,000 characters). If the topic refuses the record's size or content, the dead
+     * letter has only these headers, and {@code varve.dlq.omitted}.
      *
      * @throws IllegalArgumentException if the topic name is empty
      */

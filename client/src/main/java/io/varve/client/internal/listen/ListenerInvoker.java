@@ -8,6 +8,7 @@ import io.varve.client.Retry;
 import io.varve.client.Serde;
 import io.varve.client.SubscriptionStats;
 import io.varve.client.Tracing;
+import io.varve.client.VarveException;
 import io.varve.client.errors.SchemaRegistryUnavailableException;
 import io.varve.client.errors.SerializationException;
 import io.varve.client.internal.Backoff;
@@ -23,6 +24,9 @@ public final class ListenerInvoker<K, V> {
     private static final long MAX_PAUSE_NANOS = 60_000_000_000L;
     private static final long DEAD_LETTER_PAUSE_NANOS = 1_000_000_000;
     private static final long REGISTRY_PAUSE_NANOS = 500_000_000;
+
+    /** Even a final error may not recur, such as a lost sequence or an interrupt. */
+    private static final int REFUSALS_MAX = 3;
 
     private final Serde<K> keySerde;
     private final Serde<V> valueSerde;
@@ -78,6 +82,7 @@ public final class ListenerInvoker<K, V> {
         private final @Nullable DeadLetters deadLetters;
         private final Owner owner;
         private int attempts;
+        private int refusals;
 
         /** The failure of the last attempt, once no retry is left. */
         private @Nullable Throwable finalFailure;
@@ -147,9 +152,7 @@ public final class ListenerInvoker<K, V> {
             }
             DeadLetters letters = deadLetters;
             if (retry.then() == Retry.Then.STOP || (letters == null && retry.then() == Retry.Then.DEAD_LETTER)) {
-                calls.abandon(); // No later record may start while the subscription ends.
-                owner.failed(error);
-                return FINISHED;
+                return stop(error);
             }
             if (letters == null) {
                 log.warn("the record at {} was skipped after {} attempts", location(), attempts, error);
@@ -158,6 +161,15 @@ public final class ListenerInvoker<K, V> {
                 try {
                     letters.store(record, attempts, error);
                 } catch (RuntimeException e) {
+                    if (e instanceof VarveException refusal && !refusal.isRetriable() && ++refusals == REFUSALS_MAX) {
+                        VarveException failure = DeadLetters.explained(
+                                "the record at " + location()
+                                        + " failed, and could not be written to the dead-letter topic "
+                                        + retry.deadLetterTopic(),
+                                refusal);
+                        failure.addSuppressed(error);
+                        return stop(failure);
+                    }
                     log.warn(
                             "the record at {} failed and could not be written to the dead-letter topic {};"
                                     + " the subscription keeps retrying: {}",
@@ -171,10 +183,16 @@ public final class ListenerInvoker<K, V> {
                         location(),
                         retry.deadLetterTopic(),
                         attempts,
-                        error.toString());
+                        DeadLetters.shortened(error));
                 deadLettered.increment();
             }
             finish.run();
+            return FINISHED;
+        }
+
+        private long stop(Throwable failure) {
+            calls.abandon(); // No later record may start while the subscription ends.
+            owner.failed(failure);
             return FINISHED;
         }
 
