@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /** What all topics of a run share: the clients, the kills, the counters and the verdict. <i>Thread-safe.</i> */
 final class Run {
-    /** Later violations of the same kind go only to the error stream. */
-    private static final int PRINTED_PER_KIND = 25;
+    /** The output has this many violations of a kind between two lines of progress. The error stream has all. */
+    private static final int PRINTED_PER_KIND = 5;
 
     final String grpcServers;
     final String kafkaServers;
@@ -35,6 +35,7 @@ final class Run {
     final Outage kills = new Outage();
     private final Map<String, Long> counts = new ConcurrentSkipListMap<>();
     private final Map<String, Long> violations = new ConcurrentSkipListMap<>();
+    private final Map<String, Long> printed = new ConcurrentSkipListMap<>();
 
     Run(String grpcServers, String kafkaServers, Duration timeout) {
         this.grpcServers = grpcServers;
@@ -124,7 +125,8 @@ final class Run {
     void violation(String kind, String detail) {
         String line = "VIOLATION (" + kind + ") " + detail;
         log(line);
-        if (violations.merge(kind, 1L, Long::sum) <= PRINTED_PER_KIND) {
+        violations.merge(kind, 1L, Long::sum);
+        if (printed.merge(kind, 1L, Long::sum) <= PRINTED_PER_KIND) {
             System.out.println(now() + " " + line);
         }
     }
@@ -138,6 +140,7 @@ final class Run {
     }
 
     void printProgress() {
+        printed.clear();
         System.out.println(now() + " " + counts + " violations " + violations);
     }
 

@@ -20,6 +20,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs rounds on one topic, which has a group of each kind. A round opens and closes groups, changes the topic, and
@@ -156,11 +158,11 @@ final class Scenario {
     private void grow() {
         int total = Math.min(PARTITIONS_MAX, topic.partitions + random.nextInt(1, 3));
         topic.note("grows from " + topic.partitions + " to " + total + away());
-        require(run.await("change failed", topic.name, () -> {
+        insist(() -> {
             ignore("INVALID_PARTITIONS", admin.createPartitions(topic.name, total));
             int count = admin.describeTopic(topic.name).join().partitions().size();
             return count == total ? null : "it has " + count + " partitions instead of " + total;
-        }));
+        });
         topic.partitions = total;
         run.count("grown", 1);
     }
@@ -168,10 +170,10 @@ final class Scenario {
     private void recreate(boolean isIdle) {
         topic.note("is deleted while " + (isIdle ? "idle" : "busy") + away());
         topic.deletions.begin();
-        require(run.await("change failed", topic.name, () -> {
+        insist(() -> {
             ignore("UNKNOWN_TOPIC_OR_PARTITION", admin.deleteTopic(topic.name));
             return null;
-        }));
+        });
         Run.sleep(random.nextInt(4) == 0 ? random.nextInt(5_000) : 0);
         create();
         groups.forEach(Group::topicRecreated);
@@ -188,12 +190,12 @@ final class Scenario {
     private void create() {
         int count = random.nextInt(1, 7);
         String oldId = topicId;
-        require(run.await("change failed", topic.name, () -> {
+        insist(() -> {
             ignore("TOPIC_ALREADY_EXISTS", admin.createTopic(NewTopic.of(topic.name, count, 3)));
             TopicDescription created = admin.describeTopic(topic.name).join();
             topicId = created.topicId();
             return topicId.equals(oldId) ? "it still has the id " + oldId : null;
-        }));
+        });
         topic.partitions = count;
         topic.created();
         topic.note("is created with " + count + " partitions and the id " + topicId + " before id " + topic.nextId());
@@ -210,9 +212,10 @@ final class Scenario {
         }
     }
 
-    private void require(boolean isChanged) {
-        if (!isChanged) {
-            throw new IllegalStateException("the ledger no longer knows the state of topic " + topic);
+    /** Repeats a change even after its timeout, because the ledger must know the topic's state. */
+    private void insist(Supplier<@Nullable String> change) {
+        while (!run.await("change failed", topic.name, change)) {
+            topic.note("is changed again");
         }
     }
 
