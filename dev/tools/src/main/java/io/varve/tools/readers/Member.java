@@ -231,21 +231,14 @@ final class Member {
     }
 
     private void pollWithKafka() {
-        Map<String, Object> configs = new HashMap<>(Map.of(
-                "bootstrap.servers",
-                run.kafkaServers,
-                "group.id",
-                group.name,
-                "group.protocol",
-                group.name.hashCode() % 2 == 0 ? "consumer" : "classic",
-                "auto.offset.reset",
-                group.fromEnd ? "latest" : "earliest",
-                "auto.commit.interval.ms",
-                1_000,
-                "isolation.level",
-                "read_committed",
-                "enable.metrics.push",
-                false));
+        Map<String, Object> configs = new HashMap<>();
+        configs.put("bootstrap.servers", run.kafkaServers);
+        configs.put("group.id", group.name);
+        configs.put("group.protocol", group.name.hashCode() % 2 == 0 ? "consumer" : "classic");
+        configs.put("auto.offset.reset", group.fromEnd ? "latest" : "earliest");
+        configs.put("auto.commit.interval.ms", 1_000);
+        configs.put("metadata.max.age.ms", 5_000); // The classic protocol finds added partitions only this way.
+        configs.put("isolation.level", "read_committed");
         try (var consumer = new KafkaConsumer<>(configs, new StringDeserializer(), new StringDeserializer())) {
             consumer.subscribe(List.of(topic));
             while (!isOver.getAsBoolean()) {
