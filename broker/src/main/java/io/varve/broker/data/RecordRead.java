@@ -207,6 +207,7 @@ final class RecordRead implements ReadHandle.Listener {
         ByteBuffer bytes = delivery.batches().nioBuffer();
         var aborted = VisibleBatches.byProducer(delivery.aborted());
         long next = empty == null ? offset : empty.getNextOffset();
+        answer.setLastLeaderEpoch(empty == null ? 0 : empty.getLastLeaderEpoch());
         int taken = 0;
         for (int at = 0; at < bytes.limit(); ) {
             int size = BatchHeader.sizeInBytes(bytes, at);
@@ -225,7 +226,7 @@ final class RecordRead implements ReadHandle.Listener {
                     if (isFull(answer, taken)) {
                         return next;
                     }
-                    answer.addRecords(stored);
+                    answer.addRecords(stored).setLastLeaderEpoch(stored.getLeaderEpoch());
                     next = record.offset() + 1;
                     if (taken > BYTES_MAX) { // The next batch would be decompressed in vain, and may be as large.
                         return next;
@@ -237,7 +238,10 @@ final class RecordRead implements ReadHandle.Listener {
                 }
                 throw corrupt(BatchHeader.baseOffset(bytes, at), batchEnd, e);
             }
-            next = Math.max(next, batchEnd);
+            if (batchEnd > next) {
+                next = batchEnd;
+                answer.setLastLeaderEpoch(BatchHeader.partitionLeaderEpoch(bytes, at));
+            }
             at += size;
         }
         return next;

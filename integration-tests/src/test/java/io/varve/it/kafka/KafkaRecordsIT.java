@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -81,6 +82,46 @@ class KafkaRecordsIT {
     @AfterEach
     void disconnect() throws IOException {
         connection.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"classic", "consumer"})
+    @Timeout(120)
+    void shouldGiveALatestConsumerEveryRecordOfAnAddedPartitionAndOfANewTopic(String protocol) throws Exception {
+        String servers = "127.0.0.1:" + PORT;
+        Map<String, Object> settings = Map.of(
+                "bootstrap.servers",
+                servers,
+                "group.id",
+                topic,
+                "group.protocol",
+                protocol,
+                "metadata.max.age.ms",
+                500);
+        KafkaStrings.send(servers, topic, "old");
+        try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+            consumer.subscribe(Pattern.compile(topic + "(-new)?"));
+            assertThat(readToTheEnd(consumer, 1)).isEmpty();
+
+            NODE.client().admin().createPartitions(topic, 2).join();
+            NODE.create(NewTopic.of(topic + "-new", 1));
+            try (var producer = KafkaStrings.producer(servers)) {
+                producer.send(new ProducerRecord<>(topic, 1, null, "added")).get();
+                producer.send(new ProducerRecord<>(topic + "-new", "created")).get();
+            }
+
+            assertThat(readToTheEnd(consumer, 3)).containsExactlyInAnyOrder("added", "created");
+        }
+    }
+
+    private static List<String> readToTheEnd(KafkaConsumer<String, String> consumer, int partitions) {
+        List<String> values = new ArrayList<>();
+        while (consumer.assignment().size() < partitions
+                || consumer.endOffsets(consumer.assignment()).entrySet().stream()
+                        .anyMatch(end -> consumer.position(end.getKey()) < end.getValue())) {
+            consumer.poll(Duration.ofMillis(50)).forEach(record -> values.add(record.value()));
+        }
+        return values;
     }
 
     @ParameterizedTest(name = "{0}")

@@ -6,10 +6,15 @@ import io.varve.proto.v1.ConsumeAck;
 import io.varve.proto.v1.OffsetToCommit;
 import io.varve.proto.v1.StoredRecord;
 import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 
 /** A member's progress in one partition. */
 final class Cursor {
     private static final long PAUSE_MAX_MILLIS = 1_000;
+
+    /** With growing pauses, these take longer than a deposed leader's lease (P32). */
+    private static final int EPOCH_REFUSALS_MAX = 11;
 
     record Key(String topic, int partition) {}
 
@@ -56,6 +61,10 @@ final class Cursor {
 
     long sampleOffset;
 
+    /** The values of {@link #lastReadEpoch} since the processed offset, by the position from which each holds. */
+    private final NavigableMap<Long, Integer> epochs = new TreeMap<>();
+
+    private int epochRefusals;
     private long lastDelivered = -1;
     private long firstUnacked;
     private long pauseMillis;
@@ -66,27 +75,56 @@ final class Cursor {
     }
 
     /** Requires that no record is unacknowledged, because an acknowledgement could otherwise be taken for one of other records. */
-    void seek(long offset) {
+    void seek(long offset, int epoch) {
         position = offset;
-        lastReadEpoch = 0;
+        lastReadEpoch = epoch;
+        epochs.clear();
+        epochs.put(offset, epoch);
         step = Step.READ;
     }
 
-    /** @param nextOffset beyond the last record if markers, aborted records or gaps follow it */
-    void advance(List<StoredRecord> delivered, long nextOffset) {
+    /**
+     * @param nextOffset beyond the last record if markers, aborted records or gaps follow it
+     * @param epochBeforeNext the leader epoch of what was skipped last, or 0
+     */
+    void advance(List<StoredRecord> delivered, long nextOffset, int epochBeforeNext) {
         if (!delivered.isEmpty()) {
             StoredRecord last = delivered.get(delivered.size() - 1);
-            firstUnacked = unacked == 0 ? delivered.get(0).getOffset() : firstUnacked;
+            firstUnacked = processed();
             unacked += delivered.size();
             lastDelivered = last.getOffset();
-            lastReadEpoch = last.getLeaderEpoch();
+            if (last.getLeaderEpoch() != lastReadEpoch) {
+                delivered.forEach(record -> reach(record.getOffset() + 1, record.getLeaderEpoch()));
+            }
+            position = lastDelivered + 1;
         }
-        if (nextOffset != position && nextOffset != lastDelivered + 1) {
-            lastReadEpoch = 0; // What was skipped may have a later epoch.
+        if (nextOffset != position) {
+            reach(nextOffset, epochBeforeNext);
         }
         position = nextOffset;
+        epochRefusals = 0;
         isProvisional = false;
         pauseMillis = 0;
+    }
+
+    private void reach(long offset, int epoch) {
+        if (epoch != lastReadEpoch) {
+            lastReadEpoch = epoch;
+            epochs.headMap(epochs.floorKey(processed())).clear();
+            epochs.put(offset, epoch);
+        }
+    }
+
+    /** Notes that the leader does not know the position's epoch. One that came with an offset from another cluster is never reached. */
+    void epochRefused() {
+        if (++epochRefusals >= EPOCH_REFUSALS_MAX && lastDelivered < 0) {
+            seek(position, 0);
+        }
+    }
+
+    /** Returns whether the group has an offset for the partition, so that a later member continues from there. */
+    boolean isStarted() {
+        return committed >= 0;
     }
 
     /** Returns whether the acknowledgement covers a record that was unacknowledged. */
@@ -114,7 +152,7 @@ final class Cursor {
                 .setTopicId(topicId)
                 .setPartition(key.partition())
                 .setOffset(processed())
-                .setLeaderEpoch(unacked == 0 ? lastReadEpoch : 0)
+                .setLeaderEpoch(epochs.floorEntry(processed()).getValue())
                 .build();
     }
 

@@ -55,8 +55,8 @@ public record MemberSettings(
         return new BrokerException(ErrorReason.ERROR_REASON_INVALID_REQUEST, problem);
     }
 
-    /** Several responses fit the window, so the node reads while the caller works. */
-    int recordsPerResponseMax() {
+    /** Several reads fit the window, so the node reads while the caller works. */
+    int recordsPerReadMax() {
         return Math.max(1, unackedMax / 4);
     }
 }

@@ -137,7 +137,7 @@ final class PartitionReads {
                     + "\", which this stream does not consume";
         }
         Cursor cursor = cursors.get(new Cursor.Key(ack.getTopic(), ack.getPartition()));
-        if (cursor == null || cursor.position < 0) {
+        if (cursor == null || cursor.position < 0 || isOfOtherTopic(ack.getTopicId(), cursor)) {
             return null;
         }
         if (ack.getOffset() >= cursor.position) {
@@ -149,6 +149,10 @@ final class PartitionReads {
             acknowledged(cursor, ack.getOffset(), before - cursor.unacked);
         }
         return null;
+    }
+
+    private static boolean isOfOtherTopic(ByteString topicId, Cursor cursor) {
+        return !topicId.isEmpty() && !topicId.equals(cursor.topicId);
     }
 
     private void acknowledged(Cursor cursor, long offset, int records) {
@@ -177,7 +181,11 @@ final class PartitionReads {
             switch (cursor.step) {
                 case FETCH_COMMITTED -> unstarted.add(cursor);
                 case FIND_BEGINNING, FIND_END -> unlocated.add(cursor);
-                case READ -> behind.add(cursor);
+                case READ -> {
+                    if (cursor.isStarted()) { // P71
+                        behind.add(cursor);
+                    }
+                }
                 case WAIT -> read(cursor, readBytes, 0);
             }
         }
@@ -194,7 +202,7 @@ final class PartitionReads {
 
     private boolean isCallerSilent() {
         return unacked > 0
-                && window.size() - unacked < window.recordsPerResponse()
+                && window.size() - unacked < window.recordsPerRead()
                 && window.canOpen(unacked)
                 && alarm.isDue(progressMillis + window.silenceMillis());
     }
@@ -205,7 +213,7 @@ final class PartitionReads {
         int expected = expected();
         for (Cursor cursor : behind) {
             int room = window.isOpen() && expected > 0 ? 0 : room(expected);
-            int roomBytes = room < window.recordsPerResponse() ? 0 : ports.admitRead();
+            int roomBytes = room < window.recordsPerRead() ? 0 : ports.admitRead();
             if (roomBytes == 0) {
                 hasWaitingBacklog = true;
                 return;
@@ -225,7 +233,8 @@ final class PartitionReads {
     }
 
     private int recordsPerRead() {
-        return window.isOpen() ? RESPONSES_PER_READ_MAX : window.recordsPerResponse();
+        int most = RESPONSES_PER_READ_MAX * window.recordsPerResponse();
+        return window.isOpen() ? most : Math.min(most, window.recordsPerRead());
     }
 
     /** Returns the reservations of the reads that are expected to return soon. */
@@ -269,15 +278,16 @@ final class PartitionReads {
     /** @param committed null if the caller has just lost the permission for the topic, which the next heartbeat reports */
     private void startAt(Cursor cursor, @Nullable CommittedOffset committed) {
         cursor.hasCallInFlight = false;
-        if (committed == null) {
+        if (committed == null || isOfOtherTopic(committed.getTopicId(), cursor)) {
             cursor.backOff(alarm.nowMillis);
         } else if (committed.hasError()) {
             failed(cursor, committed.getError());
         } else if (committed.getOffset() >= 0) {
             cursor.committed = committed.getOffset();
-            cursor.seek(committed.getOffset());
+            cursor.seek(committed.getOffset(), committed.getLeaderEpoch());
         } else {
-            // All records of an added partition or a recreated topic are newer than the stream.
+            // All records of an added partition or a recreated topic are newer than the stream, even where P74 does not
+            // apply.
             boolean isOld = cursor.key.partition() < partitionsAtStart.getOrDefault(cursor.topicId, 0);
             cursor.step = settings.fromEnd() && isOld ? Step.FIND_END : Step.FIND_BEGINNING;
         }
@@ -332,7 +342,7 @@ final class PartitionReads {
                             DeletedRecords.remedy(settings.group(), key.topic()) + ", or set skip_deleted"));
         } else {
             cursor.isProvisional = cursor.step == Step.FIND_BEGINNING;
-            cursor.seek(found.getOffset());
+            cursor.seek(found.getOffset(), 0);
         }
     }
 
@@ -378,7 +388,7 @@ final class PartitionReads {
         List<StoredRecord> records = read.getRecordsList().subList(0, count);
         boolean isWhole = records.size() == read.getRecordsCount();
         if (isWhole || !records.isEmpty()) {
-            cursor.advance(records, isWhole ? read.getNextOffset() : last(records) + 1);
+            cursor.advance(records, isWhole ? read.getNextOffset() : last(records) + 1, read.getLastLeaderEpoch());
         }
         long end = settings.isolation() == Isolation.ISOLATION_READ_COMMITTED
                 ? read.getLastStableOffset()
@@ -410,6 +420,7 @@ final class PartitionReads {
                 .addAllRecords(records)
                 .setAck(ConsumeAck.newBuilder()
                         .setTopic(cursor.key.topic())
+                        .setTopicId(cursor.topicId)
                         .setPartition(cursor.key.partition())
                         .setOffset(last(records))));
     }
@@ -419,6 +430,9 @@ final class PartitionReads {
     }
 
     private void readFailed(Cursor cursor, Error error) {
+        if (error.getReason() == ErrorReason.ERROR_REASON_UNKNOWN_LEADER_EPOCH) {
+            cursor.epochRefused();
+        }
         boolean isTruncated = error.getReason() == ErrorReason.ERROR_REASON_LOG_TRUNCATED;
         if (!isTruncated && error.getReason() != ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE) {
             failed(cursor, error);
@@ -427,7 +441,7 @@ final class PartitionReads {
         cursor.hasCallInFlight = false;
         cursor.backOff(alarm.nowMillis);
         if (cursor.unacked == 0 && isTruncated) {
-            cursor.seek(Long.parseLong(error.getMetadataOrThrow(ReadHandle.END_OFFSET)));
+            cursor.seek(Long.parseLong(error.getMetadataOrThrow(ReadHandle.END_OFFSET)), 0);
         } else if (cursor.unacked == 0) {
             cursor.step = Step.FIND_BEGINNING;
         }

@@ -22,6 +22,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,7 +54,9 @@ public final class StreamMember {
     private boolean hasHeartbeatInFlight;
     private long heartbeatAtMillis;
     private long heardMillis;
-    private boolean hasOwnershipChanged = true;
+
+    /** The number of partitions that the caller was told of last; -1 if it must be told again. */
+    private long announced = -1;
 
     private boolean hasCommitInFlight;
     private long commitAtMillis;
@@ -179,9 +182,11 @@ public final class StreamMember {
         if (isFinishing() || epoch == 0) {
             return;
         }
-        if (hasOwnershipChanged || alarm.isDue(reads.sentMillis() + SILENCE_MAX_MILLIS)) {
-            hasOwnershipChanged = false;
-            reads.send(ConsumeResponse.newBuilder().setAssignment(owned()));
+        long started = reads.cursors.values().stream().filter(Cursor::isStarted).count();
+        boolean isNews = started != announced && (started > 0 || reads.cursors.isEmpty());
+        if (isNews || alarm.isDue(reads.sentMillis() + SILENCE_MAX_MILLIS)) {
+            announced = started;
+            reads.send(ConsumeResponse.newBuilder().setAssignment(partitions(Cursor::isStarted))); // P71
         }
         reads.pump();
     }
@@ -202,7 +207,7 @@ public final class StreamMember {
             request.setMemberEpoch(epoch)
                     .setRebalanceTimeoutMs(Integer.MAX_VALUE) // P72: only this member sees the caller's progress.
                     .setSubscription(GroupSubscription.newBuilder().addAllTopics(settings.topics()))
-                    .setOwned(owned());
+                    .setOwned(partitions(any -> true));
         }
         hasHeartbeatInFlight = true;
         heartbeatAtMillis = Alarm.NEVER;
@@ -272,7 +277,7 @@ public final class StreamMember {
                     return;
                 }
                 reads.cursors.put(key, new Cursor(key, topic.getTopicId()));
-                ownershipChanged();
+                heartbeatAtMillis = alarm.nowMillis;
             }
         }
     }
@@ -283,18 +288,15 @@ public final class StreamMember {
         if (!hasCommitInFlight
                 && reads.cursors.values().removeIf(one -> one.isRevoked && one.unacked == 0 && !one.needsCommit())) {
             ports.reservePartitions(reads.cursors.size() - before);
-            ownershipChanged();
+            announced = -1;
+            heartbeatAtMillis = alarm.nowMillis;
         }
     }
 
-    private void ownershipChanged() {
-        hasOwnershipChanged = true;
-        heartbeatAtMillis = alarm.nowMillis;
-    }
-
-    private GroupPartitions owned() {
+    private GroupPartitions partitions(Predicate<Cursor> filter) {
         Map<ByteString, TopicPartitions.Builder> byId = new LinkedHashMap<>();
         reads.cursors.values().stream()
+                .filter(filter)
                 .sorted(Comparator.comparing((Cursor cursor) -> cursor.key.topic())
                         .thenComparingInt(cursor -> cursor.key.partition()))
                 .forEach(cursor -> byId.computeIfAbsent(
@@ -320,7 +322,8 @@ public final class StreamMember {
         }
         List<Cursor> changed =
                 reads.cursors.values().stream().filter(Cursor::needsCommit).toList();
-        boolean isAwaited = isFinishing() || changed.stream().anyMatch(one -> one.isRevoked && one.unacked == 0);
+        boolean isAwaited = isFinishing()
+                || changed.stream().anyMatch(one -> !one.isStarted() || (one.isRevoked && one.unacked == 0));
         if (changed.isEmpty() || !alarm.isDue(isAwaited ? commitRetryAtMillis : commitAtMillis)) {
             return;
         }

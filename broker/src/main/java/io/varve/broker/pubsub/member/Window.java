@@ -6,17 +6,21 @@ package io.varve.broker.pubsub.member;
  * a caller should hold little more than it is about to process: its partitions then move quickly, and it acknowledges often.
  *
  * <ul>
- *   <li>A caller that acknowledges each response in turn gets about two seconds of work, in responses of half a second.
+ *   <li>A caller that acknowledges each response in turn gets about two seconds of work.
  *   <li>A caller that skips responses or changes their order works on several at once or acknowledges periodically. Its rate is then limited by the
  *       window, so it gets about 30 seconds of work.
  *   <li>A silent caller is either slow or waiting for more records. The window opens for the latter, in responses of one record for the former.
  * </ul>
+ *
+ * <p>A handler that suddenly becomes slow must still finish a response within the timeout, so responses are only as large as throughput requires.
  */
 final class Window {
     /** The caller has the next record when it finishes one. */
     private static final int RECORDS_MIN = 2;
 
-    private static final int RESPONSE_MILLIS = 500;
+    private static final int READ_MILLIS = 500;
+    private static final int RESPONSE_MILLIS = 5;
+    private static final int RESPONSE_RECORDS_MAX = 50;
     private static final int SEQUENTIAL_PERIOD_MILLIS = 1_000;
     private static final int OVERLAPPING_PERIOD_MILLIS = 15_000;
     private static final int SILENCE_MAX_MILLIS = 25_000;
@@ -44,12 +48,21 @@ final class Window {
                 : (int) Math.min(settings.unackedMax(), Math.max(RECORDS_MIN, 2 * recent));
     }
 
+    /** Returns the least room for which a read is worthwhile. */
+    int recordsPerRead() {
+        return recordsFor(READ_MILLIS, settings.recordsPerReadMax());
+    }
+
     int recordsPerResponse() {
+        return recordsFor(RESPONSE_MILLIS, RESPONSE_RECORDS_MAX);
+    }
+
+    private int recordsFor(int workMillis, int max) {
         if (settings.isWindowFixed()) {
-            return settings.recordsPerResponseMax();
+            return settings.recordsPerReadMax();
         }
-        double records = isOpen ? 1 : recent * RESPONSE_MILLIS / periodMillis();
-        return (int) Math.max(1, Math.min(settings.recordsPerResponseMax(), records));
+        double records = isOpen ? 1 : recent * workMillis / periodMillis();
+        return (int) Math.max(1, Math.min(max, records));
     }
 
     private int periodMillis() {
@@ -62,7 +75,7 @@ final class Window {
 
     /** Returns whether opening would make room for a good part of the full window. */
     boolean canOpen(int unacked) {
-        return size() < settings.unackedMax() && settings.unackedMax() - unacked >= settings.recordsPerResponseMax();
+        return size() < settings.unackedMax() && settings.unackedMax() - unacked >= settings.recordsPerReadMax();
     }
 
     /** Returns the time without an acknowledgement after which the window opens. */

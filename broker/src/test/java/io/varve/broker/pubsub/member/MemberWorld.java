@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
 final class MemberWorld implements MemberPorts {
     static final String TOPIC = "orders";
     static final int PARTITIONS = 4;
-    private static final ByteString TOPIC_ID = ByteString.copyFromUtf8("id");
+    static final int FOREIGN_EPOCH = 1_000_000;
 
     static final class Log {
         final NavigableSet<Long> records = new TreeSet<>();
@@ -57,6 +57,7 @@ final class MemberWorld implements MemberPorts {
         long start;
         long end;
         long committed = -1;
+        int committedEpoch;
         long firstUnprocessed;
     }
 
@@ -69,6 +70,11 @@ final class MemberWorld implements MemberPorts {
     final Deque<ConsumeResponse> inbox = new ArrayDeque<>();
 
     final List<HeartbeatRequest> heartbeats = new ArrayList<>();
+    final List<ForwardConsumeRequest> reads = new ArrayList<>();
+    ByteString topicId = ByteString.copyFromUtf8("id");
+    /** The id for which the coordinator's offsets hold. */
+    ByteString offsetsTopicId = topicId;
+
     Set<Integer> hanging = Set.of();
     Set<Integer> target = Set.of(0, 1, 2, 3);
     Set<Integer> owned = Set.of();
@@ -104,7 +110,7 @@ final class MemberWorld implements MemberPorts {
     MemberWorld(long seed, ConsumeRequest.Builder first, int partitionsAtStart) {
         random = new Random(seed);
         settings = MemberSettings.of(first.setGroup("billing").addTopics(TOPIC).build());
-        member = new StreamMember(settings, Map.of(TOPIC_ID, partitionsAtStart), "member", this);
+        member = new StreamMember(settings, Map.of(topicId, partitionsAtStart), "member", this);
     }
 
     /** Some offsets have no record, as after compaction or for transaction markers. */
@@ -115,6 +121,11 @@ final class MemberWorld implements MemberPorts {
                 log.records.add(log.end);
             }
         }
+    }
+
+    /** The leader changes after every seventh offset. */
+    static int epochAt(long offset) {
+        return offset < 0 ? 0 : (int) (1 + offset / 7);
     }
 
     void rebalance(Set<Integer> partitions) {
@@ -203,7 +214,7 @@ final class MemberWorld implements MemberPorts {
         call(
                 () -> {
                     hasLeft |= request.getMemberEpoch() < 0;
-                    var topic = TopicPartitions.newBuilder().setTopic(TOPIC).setTopicId(TOPIC_ID);
+                    var topic = TopicPartitions.newBuilder().setTopic(TOPIC).setTopicId(topicId);
                     return HeartbeatResponse.newBuilder()
                             .setMemberEpoch(epoch)
                             .setHeartbeatIntervalMs(3_000)
@@ -225,6 +236,8 @@ final class MemberWorld implements MemberPorts {
             names.forEach(name -> response.addOffsetsBuilder()
                     .setTopic(TOPIC)
                     .setPartition(name.getPartition())
+                    .setTopicId(offsetsTopicId)
+                    .setLeaderEpoch(logs.get(name.getPartition()).committedEpoch)
                     .setOffset(logs.get(name.getPartition()).committed));
             return response.build();
         };
@@ -246,7 +259,9 @@ final class MemberWorld implements MemberPorts {
                     Long unprocessed = log.records.ceiling(log.firstUnprocessed);
                     assertThat(offset.getOffset())
                             .isBetween(log.committed, unprocessed == null ? log.end : unprocessed);
+                    assertThat(offset.getLeaderEpoch()).isEqualTo(epochAt(offset.getOffset() - 1));
                 }
+                log.committedEpoch = offset.getLeaderEpoch();
                 log.committed = offset.getOffset();
             }
             return response.build();
@@ -269,7 +284,10 @@ final class MemberWorld implements MemberPorts {
 
     @Override
     public void read(ForwardConsumeRequest request, Consumer<ReadResponse> answered, Consumer<Error> failed) {
-        if (!hanging.contains(request.getRead().getPartition())) {
+        reads.add(request);
+        if (request.getLastReadEpoch() > FOREIGN_EPOCH) {
+            later(() -> failed.accept(ErrorReasons.error(ErrorReason.ERROR_REASON_UNKNOWN_LEADER_EPOCH, "unknown")));
+        } else if (!hanging.contains(request.getRead().getPartition())) {
             read(request.getRead(), now + request.getRead().getMaxWaitMs(), answered, failed);
         }
     }
@@ -295,8 +313,9 @@ final class MemberWorld implements MemberPorts {
                     response.setNextOffset(offset);
                     break;
                 }
-                response.addRecords(StoredRecord.newBuilder().setOffset(offset).setLeaderEpoch(1));
+                response.addRecords(StoredRecord.newBuilder().setOffset(offset).setLeaderEpoch(epochAt(offset)));
             }
+            response.setLastLeaderEpoch(epochAt(response.getNextOffset() - 1));
             if (random.nextDouble() < faults) {
                 response.clearRecords().setNextOffset(read.getOffset());
             }
@@ -319,12 +338,18 @@ final class MemberWorld implements MemberPorts {
         if (response.getRecordsCount() > 0) {
             inbox.add(response);
         }
+        response.getAssignment().getTopicsList().stream()
+                .flatMap(topic -> topic.getPartitionsList().stream())
+                .forEach(partition -> assertThat(logs.get(partition).committed)
+                        .as("the committed offset of the announced partition %d", partition)
+                        .isNotNegative());
         Log log = logs.get(response.getPartition());
         for (StoredRecord record : response.getRecordsList()) {
             if (checksOffsets) {
                 long from = log.delivered.isEmpty() ? 0 : log.delivered.get(log.delivered.size() - 1) + 1;
                 assertThat(record.getOffset()).as("the next record").isEqualTo(log.records.ceiling(from));
             }
+            assertThat(log.committed).as("the stored start").isNotNegative();
             log.delivered.add(record.getOffset());
             log.unacked.add(record.getOffset());
         }

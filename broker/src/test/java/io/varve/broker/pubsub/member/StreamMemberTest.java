@@ -4,9 +4,11 @@ package io.varve.broker.pubsub.member;
 import static io.varve.broker.pubsub.member.MemberWorld.PARTITIONS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.varve.broker.data.ReadHandle;
 import io.varve.broker.pubsub.member.MemberWorld.Log;
 import io.varve.proto.ErrorReasons;
+import io.varve.proto.v1.ConsumeAck;
 import io.varve.proto.v1.ConsumeRequest;
 import io.varve.proto.v1.ErrorReason;
 import java.util.List;
@@ -181,6 +183,47 @@ class StreamMemberTest {
         world.pass(1_000);
 
         assertThat(world.logs.get(0).delivered).containsExactly(0L, 1L, 2L, 1L, 2L);
+    }
+
+    @Test
+    void shouldStateTheCommittedLeaderEpochUntilItTurnsOutToBeForeign() {
+        MemberWorld world = world(ConsumeRequest.newBuilder());
+        world.checksOffsets = false;
+        world.target = Set.of(0);
+        world.append(0, 3, 0);
+        world.logs.get(0).committed = 2;
+        world.logs.get(0).committedEpoch = MemberWorld.FOREIGN_EPOCH + 1;
+
+        world.pass(4_000);
+        assertThat(world.reads).isNotEmpty().allMatch(read -> read.getLastReadEpoch() > MemberWorld.FOREIGN_EPOCH);
+        world.pass(4_000);
+
+        assertThat(world.logs.get(0).delivered).containsExactly(2L);
+    }
+
+    @Test
+    void shouldApplyNeitherAnOffsetNorAnAcknowledgementOfADeletedTopicToItsSuccessor() {
+        MemberWorld world = world(ConsumeRequest.newBuilder().setMaxUnackedRecords(100));
+        world.checksOffsets = false;
+        Log log = world.logs.get(0);
+        world.append(0, 5, 0);
+        world.pass(1_000);
+        ConsumeAck old = world.inbox.remove().getAck();
+        world.acknowledgeAll();
+        world.pass(1_000);
+        log.delivered.clear();
+
+        world.topicId = ByteString.copyFromUtf8("recreated");
+        world.pass(4_000);
+        world.offsetsTopicId = world.topicId;
+        log.committed = 0;
+        world.pass(2_000);
+        world.handle(() ->
+                world.member.request(ConsumeRequest.newBuilder().setAck(old).build()));
+        world.pass(1_000);
+
+        assertThat(log.delivered).containsExactly(0L, 1L, 2L, 3L, 4L);
+        assertThat(log.committed).isZero();
     }
 
     @Test

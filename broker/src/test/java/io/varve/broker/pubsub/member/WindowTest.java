@@ -34,8 +34,9 @@ class WindowTest {
     }
 
     private ConsumeResponse nextResponse() {
-        while (world.inbox.isEmpty()) {
+        for (long until = world.now + 3_600_000; world.inbox.isEmpty(); ) {
             assertThat(world.endError).isNull();
+            assertThat(world.now).as("the time without a response").isLessThan(until);
             world.pass(5);
         }
         return world.inbox.remove();
@@ -85,7 +86,24 @@ class WindowTest {
         world.append(0, 3_000, 0);
         world.pass(1_000);
 
-        assertThat(world.inbox).extracting(ConsumeResponse::getRecordsCount).containsExactly(500, 500, 500, 500);
+        assertThat(world.inbox)
+                .extracting(ConsumeResponse::getRecordsCount)
+                .allMatch(records -> records > 1 && records <= 50);
+        assertThat(world.unacked()).isEqualTo(2_000);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 700", "0, 5000", "1, 30000", "15, 240000"})
+    void shouldKeepAHandlerThatSuddenlyBecomesSlow(long fastMillis, long slowMillis) {
+        for (int partition = 0; partition < PARTITIONS; partition++) {
+            world.append(partition, 30_000, 0);
+        }
+        process(fastMillis, () -> world.now > 2_000 || committed() > 20_000);
+        long before = committed();
+
+        processFor(slowMillis, 1_200_000);
+
+        assertThat(committed()).isGreaterThan(before);
     }
 
     @Test

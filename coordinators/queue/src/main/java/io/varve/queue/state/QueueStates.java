@@ -64,10 +64,16 @@ public final class QueueStates implements StateMachine {
         public static final Limits DEFAULT = new Limits(2_000, 100_000, 512 << 10);
     }
 
+    private record LostTopic(String queue, String name) {}
+
     private final Limits limits;
     private final CoordinatorMemory memory;
     private final Timers timers;
     private final StateTable table = new StateTable();
+
+    /** The topics that were deleted under a queue, oldest first. A new topic of that name is read from its start (Q20). */
+    private final Set<LostTopic> lostTopics = new LinkedHashSet<>();
+
     private TopicsView topics = TopicsView.EMPTY;
     private long nextOffset;
     private boolean awaitsTopics; // whether a head's topic is newer than this node's metadata
@@ -87,7 +93,8 @@ public final class QueueStates implements StateMachine {
         StoredHead stored = table.heads().get(partition);
         if (stored == null) {
             requireRoom(partition.queue(), 1);
-            int initialPartitions = initialPartitions(partition, request.getPartitionCount());
+            int initialPartitions =
+                    initialPartitions(partition, isRecreated(partition) ? 0 : request.getPartitionCount());
             boolean wasAdded = partition.partition() >= initialPartitions; // Q20
             stored = newHead(wasAdded ? request.getLogStartOffset() : request.getStartOffset(), initialPartitions, 0);
         } else if (request.getLeaderEpoch() < stored.head().getLeaderEpoch()) {
@@ -237,6 +244,7 @@ public final class QueueStates implements StateMachine {
     /** Deletes a queue's state for some topics, or for all if none is named (Q21). */
     public Step<Done> delete(QueueTopics request) {
         Set<ByteString> topicIds = Set.copyOf(request.getTopicIdsList());
+        lostTopics.removeIf(lost -> lost.queue.equals(request.getQueue()));
         return replaceHeads(table.heads(request.getQueue()).keySet().stream()
                 .filter(partition -> topicIds.isEmpty() || topicIds.contains(Uuids.toBytes(partition.topicId())))
                 .<StateRecord>map(partition -> new StateRecord.Head(partition, null))
@@ -311,6 +319,13 @@ public final class QueueStates implements StateMachine {
                 .setInitialPartitions(initialPartitions)
                 .build();
         return new StoredHead(head, nextOffset, topics.version());
+    }
+
+    private boolean isRecreated(QueuePartition partition) {
+        TopicsView.Topic topic = topics.topic(partition.topicId());
+        return topic != null
+                && topic.isNewFrom(0)
+                && lostTopics.contains(new LostTopic(partition.queue(), topic.name()));
     }
 
     private int initialPartitions(QueuePartition partition, int partitionCount) {
@@ -428,6 +443,15 @@ public final class QueueStates implements StateMachine {
     public void topicsChanged(TopicsChange change) {
         topics = change.now();
         if (awaitsTopics || !change.deleted().isEmpty()) {
+            for (QueuePartition partition : table.heads().keySet()) {
+                TopicsView.Topic before = change.before().topic(partition.topicId());
+                if (before != null
+                        && change.deleted().contains(before.id())
+                        && lostTopics.add(new LostTopic(partition.queue(), before.name()))
+                        && lostTopics.size() > limits.queues()) {
+                    lostTopics.remove(lostTopics.iterator().next());
+                }
+            }
             scheduleSweep();
         }
     }

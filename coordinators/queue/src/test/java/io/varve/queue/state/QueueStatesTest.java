@@ -195,6 +195,23 @@ class QueueStatesTest {
                 .isEqualTo(100);
     }
 
+    @Test
+    void shouldBeginARecreatedTopicAtItsStartUnlessTheQueueWasDeleted() {
+        UUID recreated = new UUID(7, 7);
+        open(OTHER_TOPIC);
+        states.topics(11, MAILS);
+        states.topics(12, MAILS, recreated);
+        var partition = new QueuePartition(QUEUE, recreated, 0);
+
+        assertThat(states.get(open(partition, 1, 100, 2)).getHead().getEndOffset())
+                .isEqualTo(LOG_START);
+
+        states.get(states.coordinator.delete(
+                QueueTopics.newBuilder().setQueue(QUEUE).build()));
+        assertThat(states.get(open(partition, 1, 100, 2)).getHead().getEndOffset())
+                .isEqualTo(100);
+    }
+
     // ---- reset and delete
 
     @Test

@@ -201,6 +201,26 @@ class PubSubServicesTest {
     }
 
     @Test
+    void shouldCommitBehindMarkersAndAbortedRecordsWithTheirLeaderEpoch() {
+        TestProducer producer = new TestProducer(node, "teller");
+        producer.send(0, 10);
+        producer.end(true);
+        long aborted = producer.send(0, 10);
+        producer.end(false);
+
+        new Member(first()).take(1);
+
+        soon().until(() -> committed().contains(aborted + 2));
+        var request = FetchOffsetsRequest.newBuilder().setGroup(GROUP).build();
+        assertThat(broker.broker
+                        .groups()
+                        .fetchOffsets(Caller.cluster(), request)
+                        .join()
+                        .getOffsetsList())
+                .anyMatch(one -> one.getOffset() == aborted + 2 && one.getLeaderEpoch() > 0);
+    }
+
+    @Test
     void shouldReadCommittedRecordsButListTheHighWatermarkByDefault() {
         TestProducer producer = new TestProducer(node, "teller");
         producer.send(0, 10);
