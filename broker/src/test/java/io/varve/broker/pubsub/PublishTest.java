@@ -214,6 +214,19 @@ class PublishTest {
     }
 
     @Test
+    void shouldRefuseTheTokenOfADeletedTopicAndRouteANewPublisherByTheRecreatedOne() {
+        ByteString ofSixPartitions = new PublishToken(new UUID(1, 2), 7, new UUID(3, 4), 6, 5).encode();
+
+        Error error = refusal(() -> send(alice, keyed(ofSixPartitions, "v")));
+
+        assertThat(error.getReason()).isEqualTo(ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_ID);
+        assertThat(error.getOutcome()).isEqualTo(Outcome.OUTCOME_NOT_APPLIED);
+        assertThat(error.getHint()).contains("OpenPublisher");
+        assertThat(publish(keyed(open(NAME), "v")).getFailed()).isZero();
+        assertThat(stored()).isEqualTo(KEYS.size());
+    }
+
+    @Test
     void shouldNotWaitForALeaderWhileTheProduceBudgetIsScarce() {
         node.leader(2);
         node.isLeaderReachable = false;

@@ -247,7 +247,7 @@ class FullDiskRemediesIT {
         try (Producer<byte[], byte[]> producer =
                 client.producer().deliveryTimeout(Duration.ofSeconds(3)).build()) {
             await().atMost(RESUMES_WITHIN).pollInterval(Duration.ofMillis(50)).until(() -> {
-                send(producer, topic, 1);
+                send(producer, topic, 1).forEach(sent -> sent.exceptionally(refused -> null));
                 return fullNodes().stream().anyMatch(full::contains);
             });
         }

@@ -50,6 +50,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The Java client's workers on three nodes. The tests share the cluster, and the last one kills a node. */
 @Timeout(180)
@@ -209,6 +211,61 @@ class WorkQueueIT {
         assertThat(byKey.values())
                 .hasSize(20)
                 .allSatisfy(numbers -> assertThat(numbers).hasSize(20).isSorted());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"earliest", "latest"})
+    void shouldDeliverEveryRecordOfAddedPartitionsAndOfARecreatedTopic(String start) {
+        String topic = "changing-" + start;
+        createTopic(topic, 2, Map.of());
+        queues.create(NewQueue.of(topic, topic).config("share.auto.offset.reset", start))
+                .join();
+        try (Subscription worker = worker(topic).listen(topic, delivery -> {})) {
+            until(() -> {
+                send(topic, 1, 1);
+                return worker.stats().done() > 0;
+            });
+            long before = producer.metrics().recordsSent();
+            until(() -> queues.describe(topic).join().lag().orElse(-1) == 0 && worker.drain(LONG));
+            long done = worker.stats().done();
+            Callable<Boolean> hasAll =
+                    () -> worker.stats().done() - done == producer.metrics().recordsSent() - before;
+            worker.resume();
+
+            client.admin().createPartitions(topic, 6).join();
+            producer.sendSync(ProducerRecord.<String, String>of(topic, "first").partition(5));
+            send(topic, 100, 100);
+            until(hasAll);
+
+            client.admin().deleteTopic(topic).join();
+            createTopic(topic, 2, Map.of());
+            send(topic, 100, 100);
+            until(hasAll);
+        }
+    }
+
+    @Test
+    void shouldStartANewQueueBeforeItsFirstWorkerTakesARecord() {
+        createTopic("started", 2, Map.of());
+        queues.create(NewQueue.of("started", "started").config("share.auto.offset.reset", "latest"))
+                .join();
+        try (Subscription first = worker("started").listen("started", delivery -> {})) {
+            until(() -> {
+                producer.sendSync(
+                        ProducerRecord.<String, String>of("started", "early").partition(0));
+                return first.stats().done() > 0;
+            });
+        }
+        for (int i = 0; i < 6; i++) {
+            producer.sendSync(
+                    ProducerRecord.<String, String>of("started", "late").partition(i % 2));
+        }
+        Collection<String> seen = new ConcurrentLinkedQueue<>();
+
+        try (Subscription second =
+                worker("started").listen("started", job -> seen.add(job.record().value()))) {
+            until(() -> seen.stream().filter("late"::equals).count() == 6);
+        }
     }
 
     @Test

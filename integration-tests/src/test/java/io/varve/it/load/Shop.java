@@ -47,11 +47,13 @@ public final class Shop implements AutoCloseable {
 
     private void order(Producer<String, String> producer) {
         for (int i = random.nextInt(200); i >= 0; i--) {
-            var unused = producer.send(ProducerRecord.of(
-                            "orders",
-                            "customer-" + random.nextInt(500),
-                            "{\"item\":\"honey\",\"jars\":" + (1 + random.nextInt(9)) + "}")
-                    .header("source", "web"));
+            producer.send(
+                    ProducerRecord.of(
+                                    "orders",
+                                    "customer-" + random.nextInt(500),
+                                    "{\"item\":\"honey\",\"jars\":" + (1 + random.nextInt(9)) + "}")
+                            .header("source", "web"),
+                    (stored, error) -> {});
         }
     }
 

@@ -29,7 +29,9 @@ class TopicShapeSeededTest {
                 finish(s);
                 run(s, 300);
                 int firstCalm = s.nextRecord;
-                run(s, 100);
+                while (s.nextRecord < firstCalm + 100) {
+                    run(s, 1);
+                }
                 int endCalm = s.nextRecord;
                 finish(s);
 
