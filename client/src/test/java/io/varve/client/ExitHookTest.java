@@ -61,13 +61,13 @@ class ExitHookTest extends GroupFixture {
     @CsvSource({"return, 1000", "hook, 1010", "callback, 1000"})
     void shouldSendPendingRecords(String how, int records) throws Exception {
         assertThat(output(start(Sending.class, how))).isEmpty();
-        assertThat(cluster.topic("t").log(0).values()).hasSize(records);
+        assertThat(cluster.node(1).required("t").log(0).values()).hasSize(records);
     }
 
     @Test
     void shouldPrintAFailureThatNothingHasTaken() throws Exception {
         assertThat(output(start(Sending.class, "refused"))).contains("partition 9 of topic t does not exist");
-        assertThat(cluster.topic("t").log(0).values()).hasSize(1000);
+        assertThat(cluster.node(1).required("t").log(0).values()).hasSize(1000);
     }
 
     private Process start(String how) throws IOException {

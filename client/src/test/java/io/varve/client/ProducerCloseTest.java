@@ -115,18 +115,24 @@ class ProducerCloseTest extends NodeFixture {
     @Test
     void shouldNotThrowAFailureThatTheApplicationHasTaken() {
         List<Consumer<CompletableFuture<RecordMetadata>>> ways = List.of(
-                future -> catchThrowable(future::join),
-                future -> catchThrowable(future::get),
+                future -> assertThatThrownBy(future::join),
+                future -> assertThatThrownBy(future::get),
                 future -> future.whenComplete((stored, error) -> {}),
                 future -> future.exceptionally(error -> null),
-                future -> catchThrowable(future.thenRun(() -> {})::join),
+                future -> assertThatThrownBy(future.thenRun(() -> {})::join),
                 future -> future.thenApply(RecordMetadata::offset)
                         .thenRun(() -> {})
                         .exceptionally(error -> null),
-                future -> List.of(future.thenRun(() -> {}), future.exceptionally(error -> null)),
-                future -> List.of(future.exceptionally(error -> null), future.thenRun(() -> {})),
+                future -> {
+                    future.thenRun(() -> {});
+                    future.exceptionally(error -> null);
+                },
+                future -> {
+                    future.exceptionally(error -> null);
+                    future.thenRun(() -> {});
+                },
                 future -> await().until(future::isCompletedExceptionally),
-                future -> catchThrowable(CompletableFuture.allOf(future)::join),
+                future -> assertThatThrownBy(CompletableFuture.allOf(future)::join),
                 future -> CompletableFuture.completedFuture(1).thenCompose(one -> future));
         for (var way : ways) {
             way.accept(producer.send(TOO_LARGE));
@@ -136,7 +142,7 @@ class ProducerCloseTest extends NodeFixture {
             fresh.close();
         }
         producer.send(TOO_LARGE, (stored, error) -> {});
-        catchThrowable(() -> producer.sendSync(TOO_LARGE));
+        assertThatThrownBy(() -> producer.sendSync(TOO_LARGE));
 
         producer.close();
     }

@@ -45,7 +45,7 @@ class QueueCloseTest extends GroupFixture {
 
         assertOneAcceptedAndTheOthersReturned();
         client.close();
-        assertThat(cluster.topic("out").log(0).values()).containsExactly("result");
+        assertThat(cluster.node(1).required("out").log(0).values()).containsExactly("result");
     }
 
     @Test

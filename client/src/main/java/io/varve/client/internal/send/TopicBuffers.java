@@ -203,26 +203,22 @@ final class TopicBuffers {
         if (refusal != null) {
             return Exceptions.of(refusal);
         }
-        Choice choice =
-                partition != null ? Choice.NAMED : key == null && known.length > 1 ? Choice.STICKY : Choice.GIVEN;
+        Choice unnamed = key == null && known.length > 1 ? Choice.STICKY : Choice.GIVEN;
+        Choice choice = partition == null ? unnamed : Choice.NAMED;
         int needed = sizeUpperBound(key, value, headers);
         int batchBytes = Math.min(batchLimit(known[number], needed), current.shape.maxBatchBytes());
         int reserved = 0;
         while (true) {
             PartitionBuffer buffer = known[number];
-            switch (buffer.append(timestampMs, key, value, headers, waiter, needed, batchBytes, reserved, choice)) {
-                case DONE -> {
+            var result = buffer.append(timestampMs, key, value, headers, waiter, needed, batchBytes, reserved, choice);
+            switch (result) {
+                case DONE, DONE_LOOK -> {
                     if (hurry) {
                         buffer.hurry();
+                    }
+                    if (hurry || result == PartitionBuffer.Append.DONE_LOOK) {
                         sender.look(buffer);
                     }
-                    return null;
-                }
-                case DONE_LOOK -> {
-                    if (hurry) {
-                        buffer.hurry();
-                    }
-                    sender.look(buffer);
                     return null;
                 }
                 case MOVE -> {
@@ -247,8 +243,8 @@ final class TopicBuffers {
                     reserved = batchBytes;
                 }
                 case TOO_LARGE -> {
-                    return Exceptions.of(
-                            Reasons.tooLarge(topic, "a record", ", " + RecordLabel.key(key) + ",", needed, batchBytes));
+                    String label = ", " + RecordLabel.key(key) + ",";
+                    return Exceptions.of(Reasons.tooLarge(topic, "a record", label, needed, batchBytes));
                 }
                 case CLOSED -> {
                     return addAgain(partition, timestampMs, key, value, headers, waiter, hurry);
