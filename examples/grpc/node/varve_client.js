@@ -297,9 +297,11 @@ async function run(job, handle, send) {
     await handle(job);
     return { action: "ACK_ACTION_ACCEPT" };
   } catch (failure) {
-    if (failure instanceof Reject) return { action: "ACK_ACTION_REJECT", reason: failure.message };
+    // A node keeps 200 bytes. A message that quotes a whole job could exceed the size of a request.
+    const reason = Buffer.from((failure instanceof Reject ? failure.message : String(failure)).slice(0, 200)).toString();
+    if (failure instanceof Reject) return { action: "ACK_ACTION_REJECT", reason };
     console.warn(`job ${job.partition}:${job.record.offset} has failed:`, failure);
-    return { action: "ACK_ACTION_RELEASE", reason: String(failure) };
+    return { action: "ACK_ACTION_RELEASE", reason };
   } finally {
     done.abort();
     await renewals;

@@ -384,13 +384,18 @@ def _run(
         handle(job)
         return {"action": "ACK_ACTION_ACCEPT"}
     except Reject as rejection:
-        return {"action": "ACK_ACTION_REJECT", "reason": str(rejection)}
+        return {"action": "ACK_ACTION_REJECT", "reason": _reason(str(rejection))}
     except Exception as failure:
         log.exception("job %d:%d has failed", job.partition, job.record.offset)
-        return {"action": "ACK_ACTION_RELEASE", "reason": repr(failure)}
+        return {"action": "ACK_ACTION_RELEASE", "reason": _reason(repr(failure))}
     finally:
         done.set()
         renewer.join()
+
+
+def _reason(text: str) -> str:
+    """A node keeps 200 bytes. A message that quotes a whole job could exceed the size of a request."""
+    return text[:200].encode(errors="replace").decode()
 
 
 def _acknowledge(

@@ -369,7 +369,8 @@ func run(c *connection, queue string, job *pb.ReceivedRecord, lock time.Duration
 	if err == nil {
 		return &pb.Acknowledgement{Action: pb.AckAction_ACK_ACTION_ACCEPT}
 	}
-	reason := strings.ToValidUTF8(err.Error(), "?")
+	// A node keeps 200 bytes. A message that quotes a whole job could exceed the size of a request.
+	reason := strings.ToValidUTF8(fmt.Sprintf("%.200s", err), "?")
 	if errors.Is(err, ErrReject) {
 		return &pb.Acknowledgement{Action: pb.AckAction_ACK_ACTION_REJECT, Reason: reason}
 	}

@@ -57,7 +57,8 @@ public final class VarveClient implements AutoCloseable {
 
     /** Returns a builder for a consumer that deserializes keys and values with the given serdes. */
     public <K, V> ConsumerBuilder<K, V> consumer(Serde<K> keySerde, Serde<V> valueSerde) {
-        return new ConsumerBuilder<>(context, keySerde, valueSerde, this::producer);
+        return new ConsumerBuilder<>(
+                context, keySerde, valueSerde, () -> producer().compression(Codec.GZIP));
     }
 
     /** Returns a builder for a worker of a queue whose keys and values are byte arrays. */

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Tag;
@@ -68,6 +69,19 @@ class RefusedRecordTest extends NodeFixture {
             assertThatThrownBy(() -> p.sendSync(ProducerRecord.of("t", "big", "x".repeat(FakeNode.MAX_BATCH_BYTES))))
                     .isInstanceOf(RecordTooLargeException.class)
                     .hasMessageContaining("key 'big'");
+        }
+    }
+
+    @Test
+    void shouldApplyTheSizeLimitAfterCompression() {
+        node.createTopic("t", 1);
+        byte[] noise = new byte[FakeNode.MAX_BATCH_BYTES];
+        new Random(1).nextBytes(noise);
+        try (Producer<byte[], byte[]> p =
+                client.producer().compression(Codec.GZIP).build()) {
+            p.sendSync(ProducerRecord.of("t", new byte[3 * FakeNode.MAX_BATCH_BYTES]));
+            assertThatThrownBy(() -> p.sendSync(ProducerRecord.of("t", noise)))
+                    .isInstanceOf(RecordTooLargeException.class);
         }
     }
 

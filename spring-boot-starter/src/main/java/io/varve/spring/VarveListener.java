@@ -32,6 +32,6 @@ public @interface VarveListener {
     /** Which records those threads process in order. */
     Order orderedBy() default Order.PARTITION;
 
-    /** An existing topic that receives a record after its last retry. Without one, that record stops the listener. */
+    /** The topic for a record after its last retry; it is created if missing. Without one, that record stops the listener. */
     String deadLetterTopic() default "";
 }

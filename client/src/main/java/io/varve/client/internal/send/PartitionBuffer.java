@@ -152,6 +152,21 @@ final class PartitionBuffer {
     }
 
     /**
+     * Returns the uncompressed limit of a batch for a record that may exceed the topic's limit. If it fits after compression, that
+     * is its exact size, so that no other record joins it.
+     */
+    int limitFor(
+            int topicBytes, int recordBytes, byte @Nullable [] key, byte @Nullable [] value, List<Header> headers) {
+        if (codec == BatchCodec.NONE) {
+            return topicBytes;
+        }
+        BatchBuilder trial = new BatchBuilder(codec, recordBytes, recordBytes);
+        trial.tryAppend(0, key, value, headers, ClientHeaders.ACCESS);
+        int exactBytes = trial.estimatedSizeBytes();
+        return trial.build().remaining() <= topicBytes ? Math.max(exactBytes, topicBytes) : topicBytes;
+    }
+
+    /**
      * Adds a conditional append as a sealed batch of its own, behind all earlier records.
      *
      * @param batchBytes the limit of the batch. That much has been reserved, and is taken over

@@ -7,6 +7,7 @@ import io.varve.client.Header;
 import io.varve.client.VarveException;
 import io.varve.client.internal.BatchSize;
 import io.varve.client.internal.Cluster;
+import io.varve.client.internal.Connections;
 import io.varve.client.internal.DeliveryTime;
 import io.varve.client.internal.Errors;
 import io.varve.client.internal.Exceptions;
@@ -206,7 +207,7 @@ final class TopicBuffers {
         Choice unnamed = key == null && known.length > 1 ? Choice.STICKY : Choice.GIVEN;
         Choice choice = partition == null ? unnamed : Choice.NAMED;
         int needed = sizeUpperBound(key, value, headers);
-        int batchBytes = Math.min(batchLimit(known[number], needed), current.shape.maxBatchBytes());
+        int batchBytes = batchLimit(known[number], current.shape.maxBatchBytes(), needed, key, value, headers);
         int reserved = 0;
         while (true) {
             PartitionBuffer buffer = known[number];
@@ -265,9 +266,18 @@ final class TopicBuffers {
         return from;
     }
 
-    private int batchLimit(PartitionBuffer buffer, int recordBytes) {
+    private int batchLimit(
+            PartitionBuffer buffer,
+            int topicBytes,
+            int recordBytes,
+            byte @Nullable [] key,
+            byte @Nullable [] value,
+            List<Header> headers) {
+        if (recordBytes > topicBytes && recordBytes <= Connections.MAX_BATCH_BYTES) {
+            return buffer.limitFor(topicBytes, recordBytes, key, value, headers);
+        }
         int fullBytes = buffer.hasBacklog() ? batchSize.backlogBytes(buffer.roundTripNanos) : batchSize.bytes();
-        return Math.max(fullBytes, recordBytes);
+        return Math.min(Math.max(fullBytes, recordBytes), topicBytes);
     }
 
     /** Returns why the topic's configs do not allow a record, or null if they do. */
