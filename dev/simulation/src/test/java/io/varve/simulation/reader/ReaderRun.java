@@ -12,6 +12,7 @@ import io.varve.simulation.engine.Trace;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 
@@ -115,11 +116,10 @@ final class ReaderRun {
         return history.floorEntry(now() - random.nextLong(LAG_NANOS)).getValue();
     }
 
-    ModelLog log(ByteString topicId, int partition) {
+    Optional<ModelLog> log(ByteString topicId, int partition) {
         return allLogs.stream()
                 .filter(log -> log.topicId.equals(topicId) && log.partition == partition)
-                .findFirst()
-                .orElseThrow();
+                .findFirst();
     }
 
     // ---- the topic
@@ -221,7 +221,8 @@ final class ReaderRun {
 
     private void check() {
         host.committed()
-                .forEach((partition, position) -> ledger.checkCommitted(log(position.topicId(), partition), position));
+                .forEach((partition, position) ->
+                        ledger.checkCommitted(log(position.topicId(), partition).orElseThrow(), position));
         after(100 * MILLI, this::check);
     }
 }

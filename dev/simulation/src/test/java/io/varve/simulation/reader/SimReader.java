@@ -135,12 +135,10 @@ abstract class SimReader implements ReaderPort {
                 reportLoss(partition.partition(), failure.message());
                 partition.seek(Start.EARLIEST);
             } else if (partition.isReading()) {
-                ModelLog log =
-                        run.log(partition.topicId(), partition.partition().partition());
-                if (log.divergence(partition.position()) == null) {
-                    run.ledger.started(
-                            log, Math.min(log.end(), partition.position().offset()));
-                }
+                Position position = partition.position();
+                run.log(position.topicId(), partition.partition().partition())
+                        .filter(log -> log.divergence(position) == null)
+                        .ifPresent(log -> run.ledger.started(log, Math.min(log.end(), position.offset())));
                 if (run.random.chance(0.5)) {
                     fetch(partition);
                 }
@@ -262,6 +260,6 @@ abstract class SimReader implements ReaderPort {
 
     @Override
     public final void reportLoss(TopicPartition partition, String message) {
-        run.ledger.lossReported(run.log(core.get(partition).topicId(), partition.partition()));
+        run.log(core.get(partition).topicId(), partition.partition()).ifPresent(run.ledger::lossReported);
     }
 }
