@@ -141,6 +141,9 @@ public final class ListeningSubscription extends PollingSubscription implements 
 
     private void run() {
         try {
+            if (deadLetters != null) {
+                deadLetters.start(context, this);
+            }
             consumer.subscribe(topics, this);
             while (!closing) {
                 hold();
