@@ -2,11 +2,16 @@
 package io.varve.client;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.opentelemetry.api.baggage.Baggage;
+import io.opentelemetry.api.baggage.BaggageBuilder;
+import io.opentelemetry.api.baggage.propagation.W3CBaggagePropagator;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.SpanBuilder;
 import io.opentelemetry.api.trace.SpanContext;
 import io.opentelemetry.api.trace.SpanKind;
 import io.opentelemetry.api.trace.StatusCode;
+import io.opentelemetry.api.trace.TraceFlags;
+import io.opentelemetry.api.trace.TraceState;
 import io.opentelemetry.api.trace.Tracer;
 import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
 import io.opentelemetry.context.Context;
@@ -33,6 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class OpenTelemetryTracing implements Tracing {
     private static final String PARTITION = "messaging.destination.partition.id";
     private static final String OFFSET = "messaging.varve.offset";
+    private static final String BAGGAGE = "baggage";
     private static final HeaderGetter GETTER = new HeaderGetter();
 
     private final Tracer tracer;
@@ -44,19 +50,28 @@ public final class OpenTelemetryTracing implements Tracing {
     private OpenTelemetryTracing(Tracer tracer, TextMapPropagator propagator) {
         this.tracer = tracer;
         this.propagator = propagator;
-        spanHeaders.addAll(propagator.fields());
-        spanHeaders.remove("baggage");
+        // A propagator's fields() also has the names of baggage entries, which may be the application's own headers.
+        TraceState state = TraceState.builder().put("a", "1").build();
+        Span sample = Span.wrap(SpanContext.create("1".repeat(32), "1".repeat(16), TraceFlags.getSampled(), state));
+        propagator.inject(Context.root().with(sample), spanHeaders, (carrier, key, value) -> spanHeaders.add(key));
+        propagator.inject(Context.root(), spanHeaders, (carrier, key, value) -> spanHeaders.remove(key));
     }
 
     /**
      * Uses the tracer and the propagators of an OpenTelemetry instance. If it has no propagators, which is the default
-     * of {@code OpenTelemetrySdk.builder()}, records carry W3C Trace Context.
+     * of {@code OpenTelemetrySdk.builder()}, records carry W3C Trace Context, unless the system property
+     * {@code otel.propagators} or the environment variable {@code OTEL_PROPAGATORS} is {@code none}.
      */
     public static OpenTelemetryTracing of(OpenTelemetry openTelemetry) {
         TextMapPropagator configured = openTelemetry.getPropagators().getTextMapPropagator();
-        return new OpenTelemetryTracing(
-                openTelemetry.getTracer("io.varve.client"),
-                configured.fields().isEmpty() ? W3CTraceContextPropagator.getInstance() : configured);
+        String names = System.getProperty("otel.propagators", System.getenv().getOrDefault("OTEL_PROPAGATORS", ""));
+        boolean isUnset = configured.fields().isEmpty() && !names.strip().equals("none");
+        return of(openTelemetry, isUnset ? W3CTraceContextPropagator.getInstance() : configured);
+    }
+
+    /** Uses the given propagator instead. With {@link TextMapPropagator#noop()}, tracing neither reads nor changes headers. */
+    public static OpenTelemetryTracing of(OpenTelemetry openTelemetry, TextMapPropagator propagator) {
+        return new OpenTelemetryTracing(openTelemetry.getTracer("io.varve.client"), propagator);
     }
 
     @Override
@@ -71,11 +86,27 @@ public final class OpenTelemetryTracing implements Tracing {
         Span span = builder.setParent(parent).startSpan();
         List<Header> headers = new ArrayList<>(record.headers());
         headers.removeIf(header -> spanHeaders.contains(header.key()));
-        propagator.inject(parent.with(span), headers, (carrier, key, value) -> {
-            headers.removeIf(header -> header.key().equalsIgnoreCase(key));
-            headers.add(Header.of(key, value));
+        Context outgoing = parent.with(span).with(baggageOf(headers, caller, parent));
+        propagator.inject(outgoing, headers, (carrier, key, value) -> {
+            if (key.equals(BAGGAGE) || spanHeaders.contains(key)) {
+                headers.removeIf(header -> header.key().equalsIgnoreCase(key));
+            }
+            if (headers.stream().noneMatch(header -> header.key().equalsIgnoreCase(key))) {
+                headers.add(Header.of(key, value));
+            }
         });
         return new Send(span, caller, headers);
+    }
+
+    /** Returns the entries of the record's own baggage header, if it has one, with those of the caller on top. */
+    private static Baggage baggageOf(List<Header> headers, Context caller, Context parent) {
+        if (GETTER.get(headers, BAGGAGE) == null) {
+            return Baggage.fromContext(parent);
+        }
+        Context own = W3CBaggagePropagator.getInstance().extract(Context.root(), headers, GETTER);
+        BaggageBuilder merged = Baggage.fromContext(own).toBuilder();
+        Baggage.fromContext(caller).forEach((key, entry) -> merged.put(key, entry.getValue(), entry.getMetadata()));
+        return merged.build();
     }
 
     @Override

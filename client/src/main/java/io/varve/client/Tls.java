@@ -5,6 +5,10 @@ import io.varve.transport.ClientTrust;
 import io.varve.transport.TlsFileException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.function.Supplier;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.TrustManagerFactory;
+import org.jspecify.annotations.Nullable;
 
 /** The TLS configuration of a client: the CAs that it trusts and, for mTLS, its own certificate. <i>Immutable.</i> */
 public final class Tls {
@@ -50,6 +54,23 @@ public final class Tls {
         } catch (TlsFileException e) {
             throw unusable(e);
         }
+    }
+
+    /**
+     * Returns a configuration with initialized factories, such as those of a trust store and a key store.
+     *
+     * @param keys has the client's certificate for mTLS, or is null
+     */
+    public static Tls fromManagers(TrustManagerFactory trust, @Nullable KeyManagerFactory keys) {
+        return new Tls(ClientTrust.of(trust, keys), false);
+    }
+
+    /**
+     * Returns a configuration that calls the supplier every 10 seconds, and changes like {@link #reload()} when it
+     * returns another instance. The supplier must neither block nor throw.
+     */
+    public static Tls following(Supplier<Tls> current) {
+        return new Tls(ClientTrust.following(() -> current.get().trust), true);
     }
 
     /**

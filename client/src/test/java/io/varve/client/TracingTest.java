@@ -19,7 +19,9 @@ import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
 import io.opentelemetry.context.Context;
 import io.opentelemetry.context.Scope;
 import io.opentelemetry.context.propagation.ContextPropagators;
+import io.opentelemetry.context.propagation.TextMapGetter;
 import io.opentelemetry.context.propagation.TextMapPropagator;
+import io.opentelemetry.context.propagation.TextMapSetter;
 import io.opentelemetry.sdk.OpenTelemetrySdk;
 import io.opentelemetry.sdk.testing.exporter.InMemorySpanExporter;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
@@ -35,6 +37,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -92,6 +95,82 @@ class TracingTest {
         assertThat(span("send t").getParentSpanContext()).isEqualTo(request.getSpanContext());
         assertThat(read("t", 1).get(0).headers())
                 .containsExactly(Header.of("tenant", "7"), traceparent(span("send t")));
+    }
+
+    @Test
+    void shouldKeepAnOwnHeaderThatAPropagatorAlsoWrites() {
+        Producer<String, String> sender = producer(client(TextMapPropagator.composite(
+                        W3CTraceContextPropagator.getInstance(), new RemoteField("tenant-id"))))
+                .build();
+        ProducerRecord<String, String> plain = ProducerRecord.of("t", "k", "a");
+        ProducerRecord<String, String> own = plain.header("tenant-id", "own");
+
+        sender.sendSync(own);
+        try (Scope scope = Baggage.builder().put("tenant-id", "ambient").build().makeCurrent()) {
+            inRequest(() -> sender.sendSync(own.header("traceparent", OTHER_PARENT)));
+            inRequest(() -> sender.sendSync(plain));
+        }
+
+        List<SpanData> sends = spans("send t", 3);
+        assertThat(read("t", 3))
+                .extracting(ConsumerRecord::headers)
+                .containsExactly(
+                        List.of(Header.of("tenant-id", "own"), traceparent(sends.get(0))),
+                        List.of(Header.of("tenant-id", "own"), traceparent(sends.get(1))),
+                        List.of(traceparent(sends.get(2)), Header.of("tenant-id", "ambient")));
+    }
+
+    /** Writes one entry of the baggage as a header of its own, as Spring Boot does for its remote fields. */
+    private record RemoteField(String name) implements TextMapPropagator {
+        @Override
+        public List<String> fields() {
+            return List.of(name);
+        }
+
+        @Override
+        public <C> void inject(Context context, @Nullable C carrier, TextMapSetter<C> setter) {
+            String value = Baggage.fromContext(context).getEntryValue(name);
+            if (value != null) {
+                setter.set(carrier, name, value);
+            }
+        }
+
+        @Override
+        public <C> Context extract(Context context, @Nullable C carrier, TextMapGetter<C> getter) {
+            return context;
+        }
+    }
+
+    @Test
+    void shouldAddTheCurrentBaggageToThatOfAForwardedRecord() {
+        VarveClient both = client(TextMapPropagator.composite(
+                W3CTraceContextPropagator.getInstance(), W3CBaggagePropagator.getInstance()));
+        try (Scope scope = Baggage.builder().put("step", "2").build().makeCurrent()) {
+            inRequest(() -> producer(both)
+                    .build()
+                    .sendSync(ProducerRecord.of("t", "k", "a").header("baggage", "step=1,tenant=7")));
+        }
+
+        assertThat(read("t", 1).get(0).headers())
+                .containsExactly(traceparent(span("send t")), Header.of("baggage", "step=2,tenant=7"));
+    }
+
+    @Test
+    void shouldLeaveTheHeadersAloneIfThePropagatorsAreNone() {
+        VarveClient silent;
+        System.setProperty("otel.propagators", "none");
+        try {
+            silent = client(TextMapPropagator.noop());
+        } finally {
+            System.clearProperty("otel.propagators");
+        }
+
+        inRequest(() -> producer(silent)
+                .build()
+                .sendSync(ProducerRecord.of("t", "k", "a").header("traceparent", OTHER_PARENT)));
+
+        assertThat(span("send t").getParentSpanContext()).isEqualTo(request.getSpanContext());
+        assertThat(read("t", 1).get(0).headers()).containsExactly(Header.of("traceparent", OTHER_PARENT));
     }
 
     @Test

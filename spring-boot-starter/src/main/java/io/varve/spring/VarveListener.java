@@ -10,7 +10,7 @@ import java.lang.annotation.Target;
 
 /**
  * Passes the records of topics to a bean's method, as a member of a consumer group. The method returns void, and has one
- * parameter: the value, or a {@link io.varve.client.ConsumerRecord}. A record is committed after the method has
+ * parameter: the value, an {@code Optional} of it, or a {@link io.varve.client.ConsumerRecord}. A record is committed after the method has
  * returned, and retried if it throws. The string attributes may contain placeholders such as {@code ${billing.topic}}.
  */
 @Documented

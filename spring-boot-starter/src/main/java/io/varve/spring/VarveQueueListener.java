@@ -9,7 +9,7 @@ import java.lang.annotation.Target;
 
 /**
  * Passes the records of topics to a bean's method, as a worker of a queue. The method returns void, and has one
- * parameter: the value, a {@link io.varve.client.ConsumerRecord} or a {@link io.varve.client.Delivery}. Returning
+ * parameter: the value, an {@code Optional} of it, a {@link io.varve.client.ConsumerRecord} or a {@link io.varve.client.Delivery}. Returning
  * accepts the record, and throwing releases it for the retries that the queue's configs allow. The attributes may
  * contain placeholders such as {@code ${mail.topic}}.
  */

@@ -11,6 +11,8 @@ import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
+import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -24,6 +26,8 @@ public final class ClientTrust {
 
     private final @Nullable Revocations revocations; // only between nodes
 
+    private final @Nullable Supplier<ClientTrust> source; // renews it in place of files
+
     private ClientTrust(SslContextBuilder builder, List<PemFile> files) {
         this(builder, files, null);
     }
@@ -32,6 +36,29 @@ public final class ClientTrust {
         this.revocations = revocations;
         this.context = TlsEngine.forGrpc(builder);
         this.files = List.copyOf(files);
+        this.source = null;
+    }
+
+    private ClientTrust(Supplier<ClientTrust> source) {
+        this.revocations = null;
+        this.context = source.get().context;
+        this.files = List.of();
+        this.source = source;
+    }
+
+    /** Returns the source's current trust, which is {@link #renewed} when the source returns another. */
+    public static ClientTrust following(Supplier<ClientTrust> source) {
+        return new ClientTrust(source);
+    }
+
+    /** Returns the trust of initialized factories, such as those of a key store. */
+    public static ClientTrust of(TrustManagerFactory trust, @Nullable KeyManagerFactory keys) {
+        if (!(trust.getTrustManagers()[0] instanceof X509ExtendedTrustManager manager)) {
+            throw new IllegalArgumentException(
+                    "the trust manager cannot check host names: use an X509ExtendedTrustManager");
+        }
+        ServerTrustCheck check = new ServerTrustCheck(manager, "the trust store");
+        return new ClientTrust(SslContextBuilder.forClient().trustManager(check).keyManager(keys), List.of());
     }
 
     /** Those that an authority in this file signed, and those in it. */
@@ -80,6 +107,9 @@ public final class ClientTrust {
 
     /** What its files say now; empty if they are as they were. */
     public Optional<ClientTrust> renewed() throws TlsFileException {
+        if (source != null) {
+            return Optional.of(following(source)).filter(next -> !next.context.equals(context));
+        }
         List<PemFile> now = new ArrayList<>();
         boolean isSame = true;
         for (PemFile before : files) {

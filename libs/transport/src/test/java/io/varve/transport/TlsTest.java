@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -122,6 +123,26 @@ class TlsTest {
         } catch (InterruptedException e) {
             throw new AssertionError(e);
         }
+    }
+
+    @Test
+    void shouldCheckTheCaAndTheNameWithATrustStoreAndFollowItsReplacement() throws Exception {
+        use(new CertificateBuilder()
+                .subject("CN=node")
+                .addSanDnsName("localhost")
+                .buildIssuedBy(AUTHORITY));
+        listen();
+        var current = new AtomicReference<>(ClientTrust.of(STRANGER.toTrustManagerFactory(), null));
+        ClientTrust first = ClientTrust.following(() -> Objects.requireNonNull(current.get()));
+        assertThat(refusal("localhost", first)).contains("not a trusted CA (the trust store has \"Varve CA 2\")");
+        assertThat(first.renewed()).isEmpty();
+
+        current.set(ClientTrust.of(AUTHORITY.toTrustManagerFactory(), null));
+
+        ClientTrust second = first.renewed().orElseThrow();
+        ask("localhost", second);
+        assertThat(refusal("127.0.0.1", second)).contains("connect with one of these names");
+        assertThat(second.renewed()).isEmpty();
     }
 
     @Test

@@ -1,19 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.spring.autoconfigure;
 
-import io.varve.client.ConsumerRecord;
 import io.varve.client.Delivery;
 import io.varve.client.Listen;
 import io.varve.client.OutOfRange;
 import io.varve.client.Retry;
-import io.varve.client.Serde;
 import io.varve.client.Start;
 import io.varve.client.Subscription;
 import io.varve.client.VarveClient;
 import io.varve.spring.VarveListener;
 import io.varve.spring.VarveListeners;
 import io.varve.spring.VarveQueueListener;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.List;
@@ -23,11 +20,9 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
-import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.MethodIntrospector;
-import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.util.ReflectionUtils;
 
@@ -85,7 +80,7 @@ final class ListenerMethods implements SmartInitializingSingleton {
         VarveQueueListener queue = AnnotatedElementUtils.findMergedAnnotation(method, VarveQueueListener.class);
         String name = bean + "." + method.getName();
         try {
-            Handler handler = Handler.of(beans.getBean(bean), type, method, new Serdes(beans));
+            ListenerMethod handler = ListenerMethod.of(beans.getBean(bean), type, method, new Serdes(beans));
             if (group != null) {
                 register(name, group.id(), member(group, handler));
             }
@@ -114,8 +109,8 @@ final class ListenerMethods implements SmartInitializingSingleton {
                 cause);
     }
 
-    private Supplier<Subscription> member(VarveListener annotation, Handler handler) {
-        if (handler.parameter == Delivery.class) {
+    private Supplier<Subscription> member(VarveListener annotation, ListenerMethod handler) {
+        if (handler.parameter() == Delivery.class) {
             throw new IllegalArgumentException("only a @VarveQueueListener can take a Delivery");
         }
         Retry retry = Retry.exponential(settings.retries(), settings.backoff());
@@ -130,7 +125,7 @@ final class ListenerMethods implements SmartInitializingSingleton {
                 .orderedBy(annotation.orderedBy())
                 .onError(retry);
         List<String> topics = topics(annotation.topics());
-        var consumer = client.consumer(handler.keys, handler.values)
+        var consumer = client.consumer(handler.keys(), handler.values())
                 .group(resolve(annotation.group()))
                 .startFrom(settings.startFrom() == VarveProperties.StartFrom.EARLIEST ? Start.EARLIEST : Start.LATEST)
                 .onOutOfRange(settings.skipDeleted() ? OutOfRange.NEAREST_AND_REPORT : OutOfRange.FAIL_IF_DELETED)
@@ -138,9 +133,9 @@ final class ListenerMethods implements SmartInitializingSingleton {
         return () -> consumer.listen(topics, record -> handler.call(record, record), options);
     }
 
-    private Supplier<Subscription> worker(VarveQueueListener annotation, Handler handler) {
+    private Supplier<Subscription> worker(VarveQueueListener annotation, ListenerMethod handler) {
         List<String> topics = topics(annotation.topics());
-        var worker = client.queueConsumer(handler.keys, handler.values)
+        var worker = client.queueConsumer(handler.keys(), handler.values())
                 .group(resolve(annotation.queue()))
                 .concurrency(threads(annotation.concurrency()));
         return () -> worker.listen(topics, delivery -> handler.call(delivery.record(), delivery));
@@ -171,38 +166,5 @@ final class ListenerMethods implements SmartInitializingSingleton {
             throw new IllegalArgumentException("'" + resolved + "' names no property that is set");
         }
         return resolved.strip();
-    }
-
-    /** Calls a method through its bean's proxy, so that annotations such as {@code @Transactional} apply. */
-    private record Handler(Object bean, Method method, Class<?> parameter, Serde<Object> keys, Serde<Object> values) {
-        static Handler of(Object bean, Class<?> type, Method method, Serdes serdes) {
-            // A returned future would be committed before it has completed.
-            if (method.getParameterCount() != 1 || method.getReturnType() != void.class) {
-                throw new IllegalArgumentException(
-                        "the method must return void, and take only a value, a ConsumerRecord or a Delivery");
-            }
-            Method invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
-            ReflectionUtils.makeAccessible(invocable);
-            ResolvableType parameter = ResolvableType.forMethodParameter(method, 0, type);
-            boolean hasKey = parameter.toClass() == ConsumerRecord.class || parameter.toClass() == Delivery.class;
-            return new Handler(
-                    bean,
-                    invocable,
-                    parameter.toClass(),
-                    serdes.of(hasKey ? parameter.getGeneric(0) : ResolvableType.NONE),
-                    serdes.of(hasKey ? parameter.getGeneric(1) : parameter));
-        }
-
-        void call(ConsumerRecord<Object, Object> record, Object delivery) throws Exception {
-            try {
-                method.invoke(
-                        bean,
-                        parameter == Delivery.class
-                                ? delivery
-                                : parameter == ConsumerRecord.class ? record : record.value());
-            } catch (InvocationTargetException e) {
-                ReflectionUtils.rethrowException(e.getTargetException());
-            }
-        }
     }
 }

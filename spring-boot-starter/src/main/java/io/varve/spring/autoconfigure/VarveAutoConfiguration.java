@@ -3,6 +3,7 @@ package io.varve.spring.autoconfigure;
 
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.opentelemetry.api.OpenTelemetry;
+import io.opentelemetry.context.propagation.TextMapPropagator;
 import io.varve.client.OpenTelemetryTracing;
 import io.varve.client.Producer;
 import io.varve.client.Tracing;
@@ -10,27 +11,28 @@ import io.varve.client.VarveClient;
 import io.varve.client.VarveClientMetrics;
 import io.varve.spring.VarveConnectionDetails;
 import io.varve.spring.VarveListeners;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.AutowireCapableBeanFactory;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.beans.factory.config.DependencyDescriptor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.ssl.DefaultSslBundleRegistry;
+import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Fallback;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Scope;
-import org.springframework.core.ResolvableType;
 import org.springframework.core.env.Environment;
+import org.springframework.core.io.ResourceLoader;
 
 /** Provides a client, producers and listeners. A {@link VarveClient} bean of the application replaces the client. */
 @AutoConfiguration(afterName = "org.springframework.boot.opentelemetry.autoconfigure.OpenTelemetrySdkAutoConfiguration")
@@ -38,9 +40,6 @@ import org.springframework.core.env.Environment;
 @Import(HealthConfiguration.class)
 public final class VarveAutoConfiguration {
     private final VarveProperties properties;
-
-    /** The producers by their declared type. Closing the client flushes and closes them. */
-    private final Map<String, Producer<?, ?>> producers = new ConcurrentHashMap<>();
 
     VarveAutoConfiguration(VarveProperties properties) {
         this.properties = properties;
@@ -51,9 +50,11 @@ public final class VarveAutoConfiguration {
     VarveClient varveClient(
             ObjectProvider<VarveConnectionDetails> connections,
             ObjectProvider<Tracing> tracing,
+            ObjectProvider<SslBundles> bundles,
+            ResourceLoader resources,
             Environment environment) {
-        VarveConnectionDetails connection =
-                connections.getIfAvailable(() -> new PropertiesConnectionDetails(properties));
+        VarveConnectionDetails connection = connections.getIfAvailable(() -> new PropertiesConnectionDetails(
+                properties, resources, bundles.getIfAvailable(DefaultSslBundleRegistry::new)));
         try {
             VarveClient.Builder builder = VarveClient.builder()
                     .bootstrap(connection.getBootstrap())
@@ -74,29 +75,23 @@ public final class VarveAutoConfiguration {
         }
     }
 
-    /** Gives each injection point the shared producer for its type arguments, unless the application declares one. */
+    @Bean
+    Producers varveProducers(VarveClient client, AutowireCapableBeanFactory beans) {
+        return new Producers(client, beans, properties.producer());
+    }
+
+    @Bean
+    static ProducerDefinitions varveProducerDefinitions() {
+        return new ProducerDefinitions();
+    }
+
+    /** Serves an injection point whose type has no bean, such as one in a test class. */
     @Bean(destroyMethod = "")
     @Fallback
     @Scope(BeanDefinition.SCOPE_PROTOTYPE)
-    Producer<?, ?> varveProducer(DependencyDescriptor injectionPoint, VarveClient client, BeanFactory beans) {
-        ResolvableType type = injectionPoint.getResolvableType().as(Producer.class);
-        VarveProperties.Producer settings = properties.producer();
-        Serdes serdes = new Serdes(beans);
-        var builder = client.producer(serdes.of(type.getGeneric(0)), serdes.of(type.getGeneric(1)))
-                .acks(settings.acks())
-                .compression(settings.compression())
-                .linger(settings.linger())
-                .deliveryTimeout(settings.deliveryTimeout())
-                .bufferMemory(settings.bufferMemory().toBytes())
-                .maxBlock(settings.maxBlock());
-        try {
-            return producers.computeIfAbsent(type.toString(), name -> builder.build());
-        } catch (IllegalArgumentException e) {
-            throw new StartupException(
-                    "The Varve producer cannot be created: " + e.getMessage() + ".",
-                    "Correct the properties under varve.producer.",
-                    e);
-        }
+    @Nullable
+    Producer<?, ?> varveProducer(Producers producers) {
+        return producers.forInjectionPoint();
     }
 
     @Bean
@@ -123,8 +118,10 @@ public final class VarveAutoConfiguration {
         @Bean
         @ConditionalOnBean(OpenTelemetry.class)
         @ConditionalOnMissingBean
-        Tracing varveTracing(OpenTelemetry openTelemetry) {
-            return OpenTelemetryTracing.of(openTelemetry);
+        Tracing varveTracing(OpenTelemetry openTelemetry, Environment environment) {
+            return environment.getProperty("otel.propagators", "").strip().equals("none")
+                    ? OpenTelemetryTracing.of(openTelemetry, TextMapPropagator.noop())
+                    : OpenTelemetryTracing.of(openTelemetry);
         }
     }
 

@@ -5,7 +5,6 @@ import io.varve.client.Acks;
 import io.varve.client.Codec;
 import io.varve.client.Isolation;
 import java.net.URI;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -37,16 +36,18 @@ record VarveProperties(
         @DefaultValue Listener listener) {
 
     /**
-     * @param enabled Whether to use TLS. The default is true if one of the files is set.
-     * @param ca PEM file with the CA certificates to trust. The default is the JVM's trust store.
+     * @param enabled Whether to use TLS. The default is true if the bundle or one of the files is set.
+     * @param bundle Name of an SSL bundle under spring.ssl.bundle, instead of the files.
+     * @param ca PEM file with the CA certificates to trust, such as classpath:ca.crt. The default is the JVM's trust store.
      * @param certificate PEM file with the client's certificate, for mTLS.
      * @param key PEM file with the private key of that certificate.
      */
     record Tls(
             @Nullable Boolean enabled,
-            @Nullable Path ca,
-            @Nullable Path certificate,
-            @Nullable Path key) {}
+            @Nullable String bundle,
+            @Nullable String ca,
+            @Nullable String certificate,
+            @Nullable String key) {}
 
     /**
      * @param user User name for SCRAM or, with token-url, the client id at the identity provider.
@@ -60,11 +61,11 @@ record VarveProperties(
     record Login(
             @DefaultValue("") String user,
             @DefaultValue("") String password,
-            @Nullable Path passwordFile,
+            @Nullable String passwordFile,
             @Nullable URI tokenUrl,
             @DefaultValue("") String scope,
             @DefaultValue("") String audience,
-            @Nullable Path accessTokenFile) {
+            @Nullable String accessTokenFile) {
         @Override
         public String toString() {
             return "Login[user=" + user + "]";

@@ -4,7 +4,11 @@ package io.varve.spring.autoconfigure;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.varve.client.ConsumerRecord;
+import io.varve.client.NewQueue;
 import io.varve.client.NewTopic;
 import io.varve.client.Producer;
 import io.varve.client.ProducerRecord;
@@ -17,13 +21,27 @@ import io.varve.testkit.VarveServer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.slf4j.LoggerFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.test.annotation.DirtiesContext;
+import org.springframework.test.context.ContextConfiguration;
+import org.springframework.test.context.DynamicPropertyRegistry;
+import org.springframework.test.context.DynamicPropertySource;
+import org.springframework.test.context.TestContextManager;
+import org.springframework.test.context.TestPropertySource;
+import org.springframework.test.context.bean.override.mockito.MockitoSpyBean;
 
 @Timeout(300)
 @VarveCluster
@@ -150,5 +168,119 @@ class ListenerBeansIT {
                 .run(context -> await().atMost(DEADLINE)
                         .untilAsserted(() -> assertThat(context.getBean(Shop.class).seen)
                                 .containsExactlyInAnyOrder("{\"item\":\"\"}", "ann: tea")));
+    }
+
+    static class Archive {
+        final List<Object> seen = new CopyOnWriteArrayList<>();
+
+        @VarveListener(topics = "orders", group = "archive")
+        void store(Optional<Order> order) {
+            seen.add(String.valueOf(order));
+        }
+
+        @VarveListener(topics = "failed", group = "baskets")
+        void storeAll(ConsumerRecord<?, List<Order>> basket) {
+            seen.add(basket.value());
+        }
+    }
+
+    @Test
+    void shouldPassATombstoneAsAnEmptyOptionalAndAJsonArrayAsAList(VarveServer server) {
+        application(server).withBean(Archive.class).run(context -> {
+            try (var texts =
+                    server.client().producer(Serde.string(), Serde.string()).build()) {
+                texts.sendSync(ProducerRecord.of("orders", "ann", "{\"item\":\"tea\"}"));
+                texts.sendSync(ProducerRecord.of("orders", "ann", null));
+                texts.sendSync(ProducerRecord.of("failed", "ann", "[{\"item\":\"jam\"}]"));
+            }
+            List<Object> seen = context.getBean(Archive.class).seen;
+
+            await().atMost(DEADLINE).until(() -> seen.size() == 3);
+            assertThat(seen).contains("Optional[Order[item=tea]]", "Optional.empty", List.of(new Order("jam")));
+        });
+    }
+
+    @Test
+    void shouldReportHowATopicOrAQueueDiffersFromItsBean(VarveServer server) {
+        ListAppender<ILoggingEvent> output = new ListAppender<>();
+        output.start();
+        ((Logger) LoggerFactory.getLogger(ClusterSetup.class)).addAppender(output);
+        NewTopic prices = NewTopic.of("prices", 2)
+                .config("retention.ms", "1d")
+                .config("segment.bytes", "64MiB")
+                .config("cleanup.policy", "delete, compact");
+        NewQueue audit = NewQueue.of("audit", "prices").config("share.record.lock.duration.ms", "20s");
+        ApplicationContextRunner listenerless =
+                application(server).withPropertyValues("varve.listener.auto-startup=false");
+        for (int start = 0; start < 2; start++) {
+            listenerless
+                    .withBean(NewTopic.class, () -> prices)
+                    .withBean(NewQueue.class, () -> audit)
+                    .run(context -> assertThat(context).hasNotFailed());
+        }
+        assertThat(output.list).asString().doesNotContain("differs");
+
+        listenerless
+                .withBean(NewTopic.class, () -> NewTopic.of("prices", 6, 3).config("retention.ms", "7d"))
+                .withBean(
+                        NewQueue.class,
+                        () -> audit.config("share.delivery.count.limit", "2").withoutDeadLetterTopic())
+                .run(context -> assertThat(context).hasNotFailed());
+        assertThat(output.list)
+                .asString()
+                .contains("the topic prices differs", "partitions is 2 instead of 6", "factor is 1 instead of 3")
+                .contains("retention.ms is 86400000 instead of 7d")
+                .contains("the queue audit differs", "share.delivery.count.limit is", "dead-letter topic is true");
+
+        listenerless
+                .withBean(NewTopic.class, () -> prices.config("cleanup.policy", "compact"))
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasStackTraceContaining("cleanup.policy is ")
+                        .hasStackTraceContaining("instead of compact"));
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ImportAutoConfiguration(VarveAutoConfiguration.class)
+    @Import(Shop.class)
+    static class SpiedApplication {
+        @Bean
+        NewTopic orders() {
+            return NewTopic.of("orders", 1);
+        }
+    }
+
+    @ContextConfiguration(classes = SpiedApplication.class)
+    @TestPropertySource(properties = "varve.request-timeout=60s")
+    @DirtiesContext
+    static class Spying {
+        static String bootstrap = "";
+
+        @MockitoSpyBean
+        @Nullable
+        Producer<String, Order> spy;
+
+        @DynamicPropertySource
+        static void connect(DynamicPropertyRegistry properties) {
+            properties.add("varve.bootstrap", () -> bootstrap);
+        }
+    }
+
+    @Test
+    void shouldSendThroughASpyOfTheProducer(VarveServer server) throws Exception {
+        Spying.bootstrap = server.bootstrap();
+        Spying test = new Spying();
+        TestContextManager tests = new TestContextManager(Spying.class);
+        try {
+            tests.prepareTestInstance(test);
+            Shop shop = tests.getTestContext().getApplicationContext().getBean(Shop.class);
+
+            shop.order("honey");
+
+            assertThat(shop.producer).isSameAs(test.spy);
+            await().atMost(DEADLINE).until(() -> shop.seen.contains("ann: honey"));
+        } finally {
+            tests.afterTestClass();
+        }
     }
 }
