@@ -11,6 +11,7 @@ import java.util.List;
  * What the first request of a stream asks for, with defaults filled in. <i>Immutable.</i>
  *
  * @param isWindowFixed whether the caller has chosen {@code unackedMax}
+ * @param acksProgress whether the caller acknowledges within a response, so that large ones cannot get it evicted
  */
 public record MemberSettings(
         String group,
@@ -20,6 +21,7 @@ public record MemberSettings(
         Isolation isolation,
         int unackedMax,
         boolean isWindowFixed,
+        boolean acksProgress,
         int ackTimeoutMillis) {
     private static final int UNACKED_DEFAULT = 2_000;
     private static final int UNACKED_MAX = 100_000;
@@ -48,6 +50,7 @@ public record MemberSettings(
                 first.getReadUncommitted() ? Isolation.ISOLATION_READ_UNCOMMITTED : Isolation.ISOLATION_READ_COMMITTED,
                 unacked == 0 ? UNACKED_DEFAULT : unacked,
                 unacked != 0,
+                first.getAcksProgress(),
                 first.getAckTimeoutMs() == 0 ? ACK_TIMEOUT_DEFAULT_MILLIS : first.getAckTimeoutMs());
     }
 

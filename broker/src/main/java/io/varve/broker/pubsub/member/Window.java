@@ -54,7 +54,7 @@ final class Window {
     }
 
     int recordsPerResponse() {
-        return recordsFor(RESPONSE_MILLIS, RESPONSE_RECORDS_MAX);
+        return settings.acksProgress() ? recordsPerRead() : recordsFor(RESPONSE_MILLIS, RESPONSE_RECORDS_MAX);
     }
 
     private int recordsFor(int workMillis, int max) {

@@ -107,6 +107,13 @@ class WindowTest {
     }
 
     @Test
+    void shouldSendLargeResponsesToAFastCallerThatAcknowledgesItsProgress() {
+        world = backlog(ConsumeRequest.newBuilder().setAcksProgress(true), 0);
+
+        process(0, () -> world.inbox.stream().anyMatch(response -> response.getRecordsCount() == 500));
+    }
+
+    @Test
     void shouldKeepAFixedWindowFromTheStart() {
         world = backlog(ConsumeRequest.newBuilder().setMaxUnackedRecords(400), 0);
 
