@@ -381,12 +381,7 @@ public final class KafkaGroups implements StateMachine {
         MemberMessages.checkGroup(group);
         var found = KafkaErrors.orRefusal(
                 group, () -> groups.fetchOffsets(OffsetMessages.fetch(group, partitions), offset));
-        String unsettled = newPartitions.unsettled(found);
-        if (unsettled != null) {
-            throw new CoordinatorException(
-                    ErrorReason.ERROR_REASON_COORDINATOR_LOAD_IN_PROGRESS,
-                    "group " + group + ": its start in the new partition " + unsettled + " is not stored yet");
-        }
+        newPartitions.requireSettled(found);
         List<CommittedOffset> all = OffsetMessages.fetched(group, found, topics.view());
         Set<String> gone = gone();
         for (CommittedOffset one : all) {

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.group.machine;
 
+import io.varve.coordinator.core.CoordinatorException;
 import io.varve.coordinator.core.Done;
 import io.varve.coordinator.core.Step;
 import io.varve.coordinator.core.Timers;
 import io.varve.coordinator.core.TopicsView;
 import io.varve.coordinator.core.TopicsView.Growth;
 import io.varve.group.GroupSettings;
+import io.varve.proto.v1.ErrorReason;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -19,6 +21,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
@@ -152,8 +155,8 @@ final class NewPartitions {
         Uuid id = KafkaTopics.id(growth.topic().id());
         return IntStream.range(growth.from(), growth.topic().partitions())
                 .filter(partition -> offsets.stream()
-                        .map(byPartition -> byPartition.get(partition))
-                        .noneMatch(offset -> offset != null && offset.topicId.equals(id)))
+                        .flatMap(byPartition -> Stream.ofNullable(byPartition.get(partition)))
+                        .noneMatch(offset -> offset.topicId.equals(id)))
                 .toArray();
     }
 
@@ -200,6 +203,16 @@ final class NewPartitions {
             }
         }
         return starts;
+    }
+
+    void requireSettled(OffsetFetchResponseGroup answer) {
+        String partition = unsettled(answer);
+        if (partition != null) {
+            throw new CoordinatorException(
+                    ErrorReason.ERROR_REASON_COORDINATOR_LOAD_IN_PROGRESS,
+                    "group " + answer.groupId() + ": its start in the new partition " + partition
+                            + " is not stored yet");
+        }
     }
 
     /** Returns a partition for which the answer to a fetch has no offset although it is about to get one, or null. */
