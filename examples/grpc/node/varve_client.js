@@ -205,7 +205,7 @@ async function consume(group, topics, handle, stop, fields = {}) {
   const failures = []; // The handler's error must not be taken for a failure of the stream.
   const isStopping = () => failures.length > 0 || stop.aborted;
   // Nodes of release 0.6.0 have another default isolation.
-  const first = { readCommitted: !fields.readUncommitted, ...fields, group, topics };
+  const first = { readCommitted: !fields.readUncommitted, acksProgress: true, ...fields, group, topics };
   try {
     while (!isStopping()) {
       await connection.retry((stub) => readStream(stub.consume(), first, handle, isStopping, failures), isStopping);

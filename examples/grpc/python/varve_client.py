@@ -276,6 +276,7 @@ def consume(group: str, topics: list[str], handle: RecordHandler, stop: threadin
     _check_can_receive(handle)
     first, connection = ConsumeRequest(group=group, topics=topics, **fields), _Connection()
     first.read_committed = not first.read_uncommitted  # Nodes of release 0.6.0 have another default.
+    first.acks_progress = True
     failures: list[Exception] = []  # The handler's exception must not be taken for a failure of the stream.
 
     def is_stopping() -> bool:

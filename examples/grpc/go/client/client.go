@@ -256,6 +256,7 @@ func Consume(ctx context.Context, first *pb.ConsumeRequest, handle RecordHandler
 	c := newConnection()
 	defer c.close()
 	first.ReadCommitted = !first.ReadUncommitted // Nodes of release 0.6.0 have another default.
+	first.AcksProgress = true
 	// The handler's error must not be taken for a failure of the stream.
 	succeeds := func(record *pb.StoredRecord, topic string, partition int32) bool {
 		if failure = handle(record, topic, partition); failure != nil {
