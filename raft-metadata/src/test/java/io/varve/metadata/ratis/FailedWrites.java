@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 
@@ -42,9 +43,10 @@ final class FailedWrites {
     /** Fills most of a segment. No voter can decode it, so it changes nothing. */
     private static final byte[] LARGE = new byte[100_000];
 
-    /** A snapshot purges all closed segments but the last. */
-    private static final RaftSettings.Tuning TUNING =
-            new RaftSettings.Tuning(Duration.ofMillis(600), Duration.ofMillis(1200), Duration.ofHours(1), 1_000, 0);
+    /** While voters install snapshots, they take one after this many entries. It purges the closed segments before the last half of them. */
+    private static final int PURGE_ENTRIES = 40;
+
+    private static final int CHANGES_MAX = 200;
 
     enum Work {
         FOLLOW,
@@ -66,8 +68,11 @@ final class FailedWrites {
     private int nth;
     private long termWithoutVictim;
 
-    private FailedWrites(Path root) throws IOException {
-        group = new VoterGroup(root, 3, TUNING);
+    private FailedWrites(Path root, Work work) throws IOException {
+        int entries = work == Work.INSTALL ? PURGE_ENTRIES : 1_000;
+        var tuning = new RaftSettings.Tuning(
+                Duration.ofMillis(600), Duration.ofMillis(1200), Duration.ofHours(1), entries, 0);
+        group = new VoterGroup(root, 3, tuning);
         directory = group.settings(VICTIM).directory();
         try (var file = FileChannel.open(root.resolve("control"), StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             control = file.map(FileChannel.MapMode.READ_WRITE, 0, CONTROL_BYTES).order(ByteOrder.nativeOrder());
@@ -77,7 +82,8 @@ final class FailedWrites {
     public static void main(String[] args) {
         Awaitility.doNotCatchUncaughtExceptionsByDefault(); // A leader's threads trip over the log that it has closed.
         try {
-            new FailedWrites(Path.of(args[1])).sweep(Work.valueOf(args[0]));
+            Work work = Work.valueOf(args[0]);
+            new FailedWrites(Path.of(args[1]), work).sweep(work);
         } catch (Throwable e) { // Ratis' threads would keep the process alive.
             e.printStackTrace();
             Runtime.getRuntime().halt(1);
@@ -96,6 +102,7 @@ final class FailedWrites {
             lasts = full;
             boolean fired = true;
             for (nth = 1; fired; nth++) {
+                assertThat(nth).as("the changes of %s", work).isLessThan(CHANGES_MAX);
                 perform(work);
                 control.putInt(COUNTDOWN, 0);
                 fired = control.getInt(FIRED) != 0;
@@ -137,7 +144,10 @@ final class FailedWrites {
                 await().atMost(VoterGroup.LIMIT).until(follower::hasEnded);
                 replaceVictimWhile(() -> true);
             }
-            case INSTALL -> replaceVictimWhile(this::purge);
+            case INSTALL -> {
+                attempt(() -> group.voter(VICTIM).quorum.snapshot());
+                replaceVictimWhile(this::purge);
+            }
         }
         attempt(this::create);
     }
@@ -150,8 +160,16 @@ final class FailedWrites {
         }
         group.start(SPARE);
         lead(OTHER);
-        work.call();
+        // The leader can still lose its office, because it has been without a majority.
+        await().atMost(VoterGroup.LIMIT)
+                .pollDelay(Duration.ZERO)
+                .ignoreException(CompletionException.class)
+                .until(work);
+        lead(OTHER);
         kill(SPARE);
+        // A leader would begin to change the victim's files before the fault is armed.
+        await().atMost(VoterGroup.LIMIT)
+                .until(() -> !group.voter(OTHER).quorum.leader().self());
         termWithoutVictim = group.voter(OTHER).quorum.leader().term();
         group.start(VICTIM);
         arm();
@@ -162,7 +180,7 @@ final class FailedWrites {
         appendLarge().join();
         appendLarge().join();
         var entries = new ArrayList<CompletableFuture<?>>();
-        for (int i = 0; i < 2 * TUNING.snapshotThresholdEntries(); i++) {
+        for (int i = 0; i < 2 * PURGE_ENTRIES; i++) {
             entries.add(leader.quorum.submit(new byte[1]));
         }
         entries.forEach(CompletableFuture::join);

@@ -57,10 +57,22 @@ class FailedWritesTest {
                 .redirectOutput(output.toFile())
                 .start();
         try {
-            boolean succeeded = process.waitFor(15, TimeUnit.MINUTES) && process.exitValue() == 0;
+            // The number of rounds depends on the work, so the limit is on the time without one.
+            long rounds = 0;
+            while (!process.waitFor(5, TimeUnit.MINUTES) && rounds(output) > rounds) {
+                rounds = rounds(output);
+            }
+            boolean succeeded = !process.isAlive() && process.exitValue() == 0;
             assertThat(succeeded).as("%s", Files.readString(output)).isTrue();
         } finally {
             process.destroyForcibly();
         }
+    }
+
+    private static long rounds(Path output) throws IOException {
+        return Files.readString(output)
+                .lines()
+                .filter(line -> line.contains(", change "))
+                .count();
     }
 }
