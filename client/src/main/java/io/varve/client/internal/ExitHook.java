@@ -108,7 +108,7 @@ public final class ExitHook {
         try {
             producer.sendAtExit();
         } catch (VarveException e) {
-            warn("the JVM is exiting with an open Varve producer, and " + e.getMessage());
+            warn("the JVM is exiting with an open Varve producer; " + e.getMessage());
         }
     }
 
