@@ -342,7 +342,7 @@ final class PartitionReads {
                             DeletedRecords.remedy(settings.group(), key.topic()) + ", or set skip_deleted"));
         } else {
             cursor.isProvisional = cursor.step == Step.FIND_BEGINNING;
-            cursor.seek(found.getOffset(), 0);
+            cursor.seek(found.getOffset(), found.getPreviousEpoch());
         }
     }
 
@@ -441,7 +441,9 @@ final class PartitionReads {
         cursor.hasCallInFlight = false;
         cursor.backOff(alarm.nowMillis);
         if (cursor.unacked == 0 && isTruncated) {
-            cursor.seek(Long.parseLong(error.getMetadataOrThrow(ReadHandle.END_OFFSET)), 0);
+            cursor.seek(
+                    Long.parseLong(error.getMetadataOrThrow(ReadHandle.END_OFFSET)),
+                    Integer.parseInt(error.getMetadataOrDefault(ReadHandle.PREVIOUS_EPOCH, "0")));
         } else if (cursor.unacked == 0) {
             cursor.step = Step.FIND_BEGINNING;
         }
