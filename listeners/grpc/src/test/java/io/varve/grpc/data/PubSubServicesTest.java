@@ -16,6 +16,7 @@ import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.fixture.TestProducer;
 import io.varve.broker.security.Caller;
 import io.varve.group.GroupSettings;
+import io.varve.proto.Uuids;
 import io.varve.proto.v1.CommittedOffset;
 import io.varve.proto.v1.ConsumeRequest;
 import io.varve.proto.v1.ConsumeResponse;
@@ -25,6 +26,7 @@ import io.varve.proto.v1.FetchOffsetsRequest;
 import io.varve.proto.v1.Isolation;
 import io.varve.proto.v1.ListOffsetsRequest;
 import io.varve.proto.v1.OffsetQuery;
+import io.varve.proto.v1.OffsetResult;
 import io.varve.proto.v1.OpenPublisherRequest;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.PubSubServiceGrpc;
@@ -236,11 +238,12 @@ class PubSubServicesTest {
                                 .build())
                         .getRecordsList())
                 .hasSize(2);
-        assertThat(ConsumeServiceGrpc.newBlockingStub(server.channel)
-                        .listOffsets(end.build())
-                        .getResults(0)
-                        .getOffset())
-                .isEqualTo(open + 1);
+        OffsetResult found = ConsumeServiceGrpc.newBlockingStub(server.channel)
+                .listOffsets(end.build())
+                .getResults(0);
+        assertThat(found.getOffset()).isEqualTo(open + 1);
+        assertThat(found.getPreviousEpoch()).isEqualTo(TestDataPlane.EPOCH);
+        assertThat(found.getTopicId()).isEqualTo(Uuids.toBytes(TestDataPlane.TOPIC));
     }
 
     @Test

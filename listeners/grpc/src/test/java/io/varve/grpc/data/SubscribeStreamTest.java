@@ -120,9 +120,9 @@ class SubscribeStreamTest extends DataServerFixture {
         assertThat(consumer.next().error()).isNull();
         // The record before offset 3 was read under an epoch that has no record here.
         consumer.addAfter(2, 3, TestDataPlane.EPOCH - 1);
-        assertThat(consumer.truncated(2)).isEqualTo("0");
+        assertThat(consumer.truncated(2)).isEqualTo("0 after epoch 0");
         consumer.addAfter(3, 9, TestDataPlane.EPOCH);
-        assertThat(consumer.truncated(3)).isEqualTo("5");
+        assertThat(consumer.truncated(3)).isEqualTo("5 after epoch " + TestDataPlane.EPOCH);
     }
 
     @Test
@@ -346,7 +346,8 @@ class SubscribeStreamTest extends DataServerFixture {
             assertThat(message.subscription()).isEqualTo(id);
             var error = message.error();
             return error != null && error.getReason() == ErrorReason.ERROR_REASON_LOG_TRUNCATED
-                    ? error.getMetadataOrDefault("endOffset", "not said")
+                    ? error.getMetadataOrDefault("endOffset", "not said") + " after epoch "
+                            + error.getMetadataOrThrow("previousEpoch")
                     : "error " + error;
         }
 
