@@ -179,13 +179,14 @@ final class Group {
 
     /** Takes a committed output of a transform, which is the id, partition and offset of its input. */
     synchronized void processOutput(ConsumerRecord<String, String> output) {
-        if (!outputs.add(output.value())) {
+        String value = Objects.requireNonNull(output.value());
+        if (!outputs.add(value)) {
             run.violation(
                     "output twice",
-                    name + " has a second output for the id, partition and offset " + output.value() + " at "
+                    name + " has a second output for the id, partition and offset " + value + " at "
                             + output.topicPartition() + ":" + output.offset() + "; " + topic);
         }
-        String[] input = output.value().split(" ", -1);
+        String[] input = value.split(" ", -1);
         process(input[0], Integer.parseInt(input[1]), Long.parseLong(input[2]));
     }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.tools.readers;
 
+import static java.util.Objects.requireNonNull;
+
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
@@ -108,7 +110,7 @@ final class Member {
     }
 
     private void process(ConsumerRecord<String, String> record) {
-        group.process(record.value(), record.partition(), record.offset());
+        group.process(requireNonNull(record.value()), record.partition(), record.offset());
     }
 
     /** Takes a while for some records, so that later ones finish first. */

@@ -18,6 +18,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -190,7 +191,7 @@ final class Topic {
     }
 
     /** A send may fail while its topic does not exist, and it may time out while a node is down. */
-    private void failed(String what, long startNanos, Throwable failure) {
+    private void failed(String what, long startNanos, @Nullable Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         String reason = cause instanceof VarveException known ? known.reason() : "";
         boolean timedOut = reason.contains("TIMED_OUT") && run.kills.since(startNanos);
@@ -253,7 +254,7 @@ final class Topic {
                     return "a new consumer has not reached " + ends + "; " + this;
                 }
                 for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(200))) {
-                    int id = Integer.parseInt(record.value());
+                    int id = Integer.parseInt(Objects.requireNonNull(record.value()));
                     ConsumerRecord<String, String> earlier = log.put(id, record);
                     if ((earlier != null || isAborted(id)) && reported.add(id)) {
                         String kind = earlier == null ? "aborted record" : "stored twice";
