@@ -19,6 +19,7 @@ import io.varve.client.Serde;
 import io.varve.client.Start;
 import io.varve.client.Subscription;
 import io.varve.client.VarveException;
+import io.varve.client.errors.UnknownTopicOrPartitionException;
 import io.varve.proto.v1.ConsumeRequest;
 import io.varve.proto.v1.ConsumeResponse;
 import io.varve.proto.v1.PubSubServiceGrpc;
@@ -89,10 +90,23 @@ final class Member {
             }
             Run.log(name + " has closed");
         } catch (Exception e) {
+            if (isStoppedByDeletion(e)) {
+                Run.log(name + " has stopped: " + e);
+                run.count("stopped workers", 1);
+                Run.sleep(POLL.toMillis());
+                return;
+            }
             e.printStackTrace();
             run.violation("reader failed", name + ": " + e + "; " + group.topic);
             Run.sleep(2_000);
         }
+    }
+
+    /** A queue's worker stops when its topic has been missing for two seconds, and then takes a while to close. */
+    private boolean isStoppedByDeletion(Exception failure) {
+        return group.kind == Kind.QUEUE
+                && failure instanceof UnknownTopicOrPartitionException
+                && group.topic.deletions.since(System.nanoTime() - TimeUnit.SECONDS.toNanos(15));
     }
 
     static void waitUntil(BooleanSupplier condition) {
