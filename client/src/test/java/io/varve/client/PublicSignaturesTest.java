@@ -25,7 +25,8 @@ import org.junit.jupiter.api.Test;
 class PublicSignaturesTest {
     private static final List<String> PACKAGES = List.of("io.varve.client", "io.varve.client.errors");
     private static final Pattern QUALIFIED_NAME = Pattern.compile("\\w+(?:[.][\\w$]+)+");
-    private static final Pattern ALLOWED_TYPES = Pattern.compile("java[.].+|io[.]varve[.]client[.](errors[.])?[A-Z].+");
+    private static final Pattern ALLOWED_TYPES =
+            Pattern.compile("java(x[.]net)?[.].+|io[.]varve[.]client[.](errors[.])?[A-Z].+");
 
     /** Only an application that has the optional library loads its adapter. */
     private static final List<Class<?>> ADAPTERS = List.of(OpenTelemetryTracing.class, VarveClientMetrics.class);
