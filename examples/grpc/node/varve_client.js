@@ -298,7 +298,8 @@ async function run(job, handle, send) {
     return { action: "ACK_ACTION_ACCEPT" };
   } catch (failure) {
     // A node keeps 200 bytes. A message that quotes a whole job could exceed the size of a request.
-    const reason = Buffer.from((failure instanceof Reject ? failure.message : String(failure)).slice(0, 200)).toString();
+    const text = failure instanceof Reject ? failure.message : String(failure);
+    const reason = Buffer.from(text.slice(0, 200)).toString();
     if (failure instanceof Reject) return { action: "ACK_ACTION_REJECT", reason };
     console.warn(`job ${job.partition}:${job.record.offset} has failed:`, failure);
     return { action: "ACK_ACTION_RELEASE", reason };
