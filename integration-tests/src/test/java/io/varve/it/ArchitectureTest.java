@@ -391,7 +391,7 @@ class ArchitectureTest {
                 .that()
                 .resideOutsideOfPackages("io.varve.cli..", "io.varve.node", "io.varve.simulation.run")
                 .and() // It warns from a shutdown hook, when logging may have stopped.
-                .doNotHaveFullyQualifiedName("io.varve.client.internal.ExitWarning")
+                .doNotHaveFullyQualifiedName("io.varve.client.internal.ExitHook")
                 .should()
                 .accessField(System.class, "out")
                 .orShould()
