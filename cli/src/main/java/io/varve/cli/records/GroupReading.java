@@ -25,6 +25,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -133,7 +134,7 @@ final class GroupReading {
                     commit(() -> consumer.commit(done));
                 } else if (!request.follow()) {
                     commit(consumer::commit);
-                    if (isFinished(client)) {
+                    if (isFinished(client, consumer.assignment())) {
                         return;
                     }
                 }
@@ -159,13 +160,17 @@ final class GroupReading {
         }
     }
 
-    /** Returns whether the group has an offset in every partition, at or after the planned end. */
-    private boolean isFinished(VarveClient client) {
+    /** Returns whether the group has reached the planned ends. Another member may be a Kafka client, which commits nothing until it has read a record. */
+    private boolean isFinished(VarveClient client, Set<TopicPartition> own) {
         Map<TopicPartition, OffsetAndMetadata> offsets =
                 client.admin().groups().listOffsets(request.group()).join();
+        boolean fromEnd = request.from().equals(Start.LATEST);
         return ends.entrySet().stream().allMatch(end -> {
             OffsetAndMetadata position = offsets.get(end.getKey());
-            return position != null && position.offset() >= end.getValue();
+            boolean isEmpty = end.getValue()
+                    <= Objects.requireNonNull(logs.get(end.getKey())).startOffset();
+            boolean isOfOtherMember = !own.isEmpty() && !own.contains(end.getKey());
+            return position == null ? isOfOtherMember && (fromEnd || isEmpty) : position.offset() >= end.getValue();
         });
     }
 

@@ -82,6 +82,21 @@ class GroupsIT {
     }
 
     @Test
+    void shouldContinueFromTheEndThatTheGroupFirstFound() {
+        inProcess.ok("topic", "create", "quiet", "-p", "2");
+        inProcess.ok("produce", "quiet", "-p", "1", "before");
+        String[] consume = {"consume", "quiet", "-g", "late", "--from", "end"};
+        assertThat(varve.text(consume)).isEmpty();
+
+        inProcess.ok("topic", "alter", "quiet", "--partitions", "3", "-y");
+        for (String partition : List.of("0", "1", "2")) {
+            inProcess.ok("produce", "quiet", "-p", partition, "in " + partition);
+        }
+
+        assertThat(varve.text(consume).lines()).containsExactlyInAnyOrder("in 0", "in 1", "in 2");
+    }
+
+    @Test
     void shouldNameWhatIsWrongInOneSentence() throws IOException {
         inProcess.ok("topic", "create", "jobs", "-p", "1");
         inProcess.ok("produce", "jobs", "x");
