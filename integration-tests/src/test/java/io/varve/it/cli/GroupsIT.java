@@ -82,7 +82,7 @@ class GroupsIT {
     }
 
     @Test
-    void shouldContinueFromTheEndThatTheGroupFirstFound() {
+    void shouldContinueFromTheEndThatTheGroupFirstFound() throws IOException {
         inProcess.ok("topic", "create", "quiet", "-p", "2");
         inProcess.ok("produce", "quiet", "-p", "1", "before");
         String[] consume = {"consume", "quiet", "-g", "late", "--from", "end"};
