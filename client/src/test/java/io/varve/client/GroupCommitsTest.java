@@ -51,8 +51,10 @@ class GroupCommitsTest extends GroupFixture {
                 .findFirst()
                 .orElseThrow()
                 .getTopicId();
-        assertThat(coordinator.commits())
-                .extracting(request -> request.getOffsets(0).getTopicId())
+        // The member may also have stored the group's start, in one commit or in two.
+        assertThat(coordinator.commits().stream()
+                        .map(request -> request.getOffsets(0).getTopicId())
+                        .distinct())
                 .containsExactly(read, ByteString.EMPTY);
     }
 
