@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Builds an image with a Varve node and the varve command, from a checkout or from an unpacked release archive:
 #   docker build -t varve .
-# The base can be any image with Java 17 or later and bash. If Varve is already built, nothing else is downloaded.
+# The base can be any image with Java 25 or later and bash. If Varve is already built, nothing else is downloaded.
 ARG BASE_IMAGE=eclipse-temurin:25-jre
 
 # Begin of the build stage. The copy of this file in a release archive omits it.

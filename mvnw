@@ -48,7 +48,7 @@ download() { # to $work/$archive; fails quietly when there is no way
   if mvn=$(installed_mvn); then
     say "getting Maven $version through $mvn"
     # Away from the project, so that the installed Maven, whatever its age, reads nothing of it.
-    if (cd "$work" && "$mvn" -q -B org.apache.maven.plugins:maven-dependency-plugin:3.9.0:copy \
+    if (cd "$work" && "$mvn" -q -B org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy \
       "-Dartifact=org.apache.maven:apache-maven:$version:tar.gz:bin" "-DoutputDirectory=$work" \
       -Dmdep.useBaseVersion=true) >"$work/log" 2>&1 </dev/null && [ -f "$work/$archive" ]; then
       return 0

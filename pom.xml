@@ -53,17 +53,17 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <grpc.version>1.86.0</grpc.version>
-    <protobuf.version>4.36.2</protobuf.version>
-    <googleapis.version>2.79.0</googleapis.version>
-    <netty.version>4.2.21.Final</netty.version>
-    <ratis.version>3.3.0</ratis.version>
-    <micrometer.version>1.17.2</micrometer.version>
-    <opentelemetry.version>1.68.0</opentelemetry.version>
+    <protobuf.version>4.37.1</protobuf.version>
+    <googleapis.version>2.85.0</googleapis.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <ratis.version>3.3.1</ratis.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <opentelemetry.version>1.69.1</opentelemetry.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.10</logback.version>
     <jackson.version>2.23.1</jackson.version>
@@ -72,54 +72,54 @@
     <progressbar.version>0.10.2</progressbar.version>
     <!-- The path of its file has it, too: ConsoleFiles. -->
     <preact.version>10.28.0</preact.version>
-    <nimbus.version>10.10</nimbus.version>
-    <aws.version>2.59.7</aws.version>
+    <nimbus.version>10.11.2</nimbus.version>
+    <aws.version>2.61.10</aws.version>
     <avro.version>1.12.2</avro.version>
     <!-- Version 3 needs Jackson 3. -->
     <networknt.version>2.0.8</networknt.version>
     <jctools.version>4.0.7</jctools.version>
-    <pcollections.version>4.0.2</pcollections.version>
-    <zstd.version>1.5.7-28</zstd.version>
-    <lz4.version>1.13.0</lz4.version>
-    <snappy.version>1.1.10.12</snappy.version>
+    <pcollections.version>5.0.0</pcollections.version>
+    <zstd.version>1.6.0-3</zstd.version>
+    <lz4.version>1.17.1</lz4.version>
+    <snappy.version>1.1.10.13</snappy.version>
     <jmh.version>1.37</jmh.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <guava.version>33.6.0-jre</guava.version>
-    <gson.version>2.14.0</gson.version>
-    <errorprone-annotations.version>2.50.0</errorprone-annotations.version>
-    <errorprone.version>2.42.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <guava.version>33.8.0-jre</guava.version>
+    <gson.version>2.15.0</gson.version>
+    <errorprone-annotations.version>2.54.0</errorprone-annotations.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <!-- Warnings never fail the build, and finding them takes 40 % of the compiler's time. See the profile "warnings". -->
     <errorprone.warnings>-XepDisableAllWarnings</errorprone.warnings>
 
-    <junit.version>5.14.4</junit.version>
+    <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
+    <awaitility.version>4.4.1</awaitility.version>
     <java-diff-utils.version>4.18</java-diff-utils.version>
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <kafka.version>4.3.2</kafka.version>
     <opentelemetry-instrumentation.version>2.34.0-alpha</opentelemetry-instrumentation.version>
     <yammer-metrics.version>2.2.0</yammer-metrics.version>
     <hivemq.version>1.4.2</hivemq.version>
     <paho.version>1.2.5</paho.version>
-    <selenium.version>4.53.0</selenium.version>
-    <axe.version>4.11.1</axe.version>
+    <selenium.version>4.55.0</selenium.version>
+    <axe.version>4.14.1</axe.version>
     <testcontainers.version>2.0.5</testcontainers.version>
 
-    <surefire.version>3.6.1</surefire.version>
+    <surefire.version>3.7.0</surefire.version>
     <!-- Processes, not threads: some tests count what is open in all of theirs. Two where tests wait more than they work. -->
     <test.forks>1</test.forks>
     <!-- The quick tier, as JUnit tag expressions. The profiles "ci" and "release" select the other tiers. -->
     <unit.test.tags>!slow &amp; !release</unit.test.tags>
     <integration.test.tags>quick</integration.test.tags>
-    <!-- The quick tier starts too few JVMs to repay the training of CDS archives. An empty value enables it. -->
+    <!-- The quick tier starts too few JVMs to repay the training of start-up caches. An empty value enables it. -->
     <test.archives>/nonexistent</test.archives>
     <!-- The archive, the Debian package, their bill of materials and Javadoc are built where they are tested or asked for. -->
     <packages.skip>true</packages.skip>
     <maven.javadoc.skip>${packages.skip}</maven.javadoc.skip>
     <buildhelper.skipAttach>${maven.javadoc.skip}</buildhelper.skipAttach>
-    <!-- Without these options, Java 24 and later warn about the native code and the use of Unsafe in our libraries. -->
+    <!-- Without these options, Java warns about the native code and the use of Unsafe in our libraries. -->
     <test.jvm.access>--add-opens=java.base/java.nio=ALL-UNNAMED --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow</test.jvm.access>
     <!-- Small heaps, for small machines; the leak detector keeps a stack trace for every buffer that is open. -->
     <test.jvm.args>-Xmx768m -XX:MaxDirectMemorySize=512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=1 -Dvarve.chunk.poison=true ${test.jvm.access}</test.jvm.args>
@@ -299,7 +299,8 @@
       <dependency>
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-metrics-default</artifactId>
-        <version>${ratis.version}</version>
+        <!-- This module has no version 3.3.1. -->
+        <version>3.3.0</version>
       </dependency>
       <dependency>
         <groupId>com.google.protobuf</groupId>
@@ -617,7 +618,7 @@
       <dependency>
         <groupId>com.google.re2j</groupId>
         <artifactId>re2j</artifactId>
-        <version>1.8</version>
+        <version>1.9</version>
       </dependency>
       <dependency>
         <groupId>com.yammer.metrics</groupId>
@@ -663,23 +664,23 @@
         </plugin>
         <plugin>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-site-plugin</artifactId>
-          <version>3.21.0</version>
+          <version>3.22.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.9.0</version>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
@@ -692,7 +693,7 @@
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>3.10.3</version>
+          <version>5.1.14</version>
         </plugin>
         <plugin>
           <artifactId>maven-shade-plugin</artifactId>
@@ -701,7 +702,7 @@
         <plugin>
           <!-- Each published module names this plugin and the next. -->
           <artifactId>maven-source-plugin</artifactId>
-          <version>3.4.0</version>
+          <version>3.5.0</version>
           <executions>
             <execution>
               <id>sources</id>
@@ -736,17 +737,17 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>build-helper-maven-plugin</artifactId>
-          <version>3.6.2</version>
+          <version>3.9.1</version>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>license-maven-plugin</artifactId>
-          <version>2.7.1</version>
+          <version>2.11.1</version>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.4</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <groupId>org.cyclonedx</groupId>
@@ -810,7 +811,7 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
+        <version>3.12.0</version>
         <configuration>
           <java>
             <includes>
@@ -830,7 +831,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>rules</id>
@@ -840,10 +841,10 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>[3.8.7,4)</version>
+                  <version>[3.10,4)</version>
                 </requireMavenVersion>
                 <requireJavaVersion>
-                  <version>[17,)</version>
+                  <version>[25,)</version>
                 </requireJavaVersion>
                 <requirePluginVersions>
                   <unCheckedPluginList>org.apache.maven.plugins:maven-site-plugin</unCheckedPluginList>

@@ -8,7 +8,7 @@ need_tools() { # TOOL...
   for tool in "$@"; do
     case $tool in
       java)
-        command -v javac > /dev/null || packages+=(openjdk-17-jdk-headless)
+        command -v javac > /dev/null || packages+=(openjdk-25-jdk-headless)
         command -v mvn > /dev/null || packages+=(maven)
         ;;
       npm) command -v npx > /dev/null || packages+=(npm) ;;

@@ -14,6 +14,7 @@
   <version>1</version>
 
   <properties>
+    <java.version>25</java.version>
     <varve.version>0.7.0-SNAPSHOT</varve.version>
   </properties>
 

@@ -70,9 +70,6 @@ def add_javadoc(sources: Sources, modules: list[str]) -> None:
     for module in modules:
         with zipfile.ZipFile(HOME / module / f"target/varve-{module}-{VERSION}-javadoc.jar") as jar:
             jar.extractall(sources.root / "javadoc" / module)
-        # The javadoc of Java 17 links to an anchor that it does not write.
-        for page in (sources.root / "javadoc" / module).glob("constant-values.html"):
-            page.write_text(page.read_text().replace('href="#io.varve"', 'href="#"'))
     links = "".join(f"- [varve-{module}]({module}/index.html)\n" for module in modules)
     sources.write("javadoc/README.md", f"# Javadoc\n\nThese artifacts have the group id `io.varve`.\n\n{links}")
 

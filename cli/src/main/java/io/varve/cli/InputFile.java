@@ -2,7 +2,6 @@
 package io.varve.cli;
 
 import io.varve.record.Sizes;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -84,8 +83,7 @@ public final class InputFile {
     }
 
     private static byte[] bytes(InputStream in, String file, int maxBytes) throws IOException {
-        // Java 17's FileInputStream seeks in this method, which fails on a pipe. The wrapper only reads.
-        byte[] bytes = new DataInputStream(in).readNBytes(maxBytes + 1);
+        byte[] bytes = in.readNBytes(maxBytes + 1);
         if (bytes.length > maxBytes) {
             throw CommandFailure.usage(file + " is larger than " + Sizes.of(maxBytes), "check the file's name");
         }

@@ -31,10 +31,7 @@ public final class TrainingRun {
         VarveCommand.quietenLibraries();
         List.of(args).forEach(TrainingRun::run);
         COMMANDS.forEach(TrainingRun::run);
-        // A CDS archive holds no method profiles, so load would add nothing to it.
-        if (Runtime.version().feature() >= 25) {
-            LOAD.forEach(TrainingRun::run);
-        }
+        LOAD.forEach(TrainingRun::run);
         System.exit(0);
     }
 

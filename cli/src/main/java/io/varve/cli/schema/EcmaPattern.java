@@ -15,8 +15,8 @@ import java.util.regex.PatternSyntaxException;
  * Translates a regular expression of ECMA-262 into one of Java. It is read as with the flag {@code u}, as JSON Schema recommends. What only
  * Annex B allows, such as a literal brace or {@code \_}, is accepted too.
  *
- * <p>Java cannot express a backreference or a repeated group of varying length inside a lookbehind, and lacks some properties, such as those of
- * emoji before Java 21. {@code Script_Extensions} is read as {@code Script}, and a group keeps its capture when an enclosing group repeats.
+ * <p>Java cannot express a backreference or a repeated group of varying length inside a lookbehind, and lacks some properties.
+ * {@code Script_Extensions} is read as {@code Script}, and a group keeps its capture when an enclosing group repeats.
  */
 final class EcmaPattern {
     private static final String SPACE = "\\t-\\r\\p{Zs}\\u2028\\u2029\\uFEFF";

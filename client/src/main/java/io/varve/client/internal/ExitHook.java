@@ -62,8 +62,6 @@ public final class ExitHook {
                 Runtime.getRuntime().addShutdownHook(hook);
             } catch (IllegalStateException e) {
                 isLate = true;
-            } catch (SecurityException e) {
-                // The JVM allows no hooks, so the application has to close the client itself.
             }
         }
     }
@@ -73,7 +71,7 @@ public final class ExitHook {
         if (GROUPS.isEmpty() && hook != null) {
             try {
                 Runtime.getRuntime().removeShutdownHook(hook);
-            } catch (IllegalStateException | SecurityException e) {
+            } catch (IllegalStateException e) {
                 // The hook is running and will find nothing to report, or it was never added.
             }
             hook = null;

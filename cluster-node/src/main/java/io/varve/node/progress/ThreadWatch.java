@@ -63,7 +63,7 @@ public final class ThreadWatch {
             if (thread == null) {
                 return LocalWaits.NONE;
             }
-            long usedNanos = ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.getId()) - cpuNanos;
+            long usedNanos = ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.threadId()) - cpuNanos;
             cpuNanos += usedNanos;
             // One task of a pool may run for as long as batches arrive.
             if (!continues || (isPooled && usedNanos > 0)) {
@@ -83,7 +83,7 @@ public final class ThreadWatch {
         }
 
         private static boolean isInSystemCall(Thread thread) {
-            ThreadInfo info = ManagementFactory.getThreadMXBean().getThreadInfo(thread.getId());
+            ThreadInfo info = ManagementFactory.getThreadMXBean().getThreadInfo(thread.threadId());
             return info != null && info.isInNative() && !info.isSuspended();
         }
     }

@@ -83,7 +83,7 @@ class CliReferenceTest {
             | `VARVE_JAVA_OPTS_NODE` | Additional JVM options for nodes only, including local ones. |
             | `VARVE_JAVA_OPTS_TOOLS` | Additional JVM options for every command except `varve node run`. |
             | `VARVE_BUILD` | For the `./varve` of a checkout: `auto` (the default) builds when the sources have changed, and `never` runs the last build. |
-            | `JAVA_HOME` | The Java installation to use, version 17 or later (default: `java` on the `PATH`). |
+            | `JAVA_HOME` | The Java installation to use, version 25 or later (default: `java` on the `PATH`). |
             | `XDG_CONFIG_HOME` | Profiles are stored in `varve/profiles` under this directory (default: `~/.config`). |
             | `XDG_DATA_HOME` | An installation keeps its local cluster in `varve` under this directory (default: `~/.local/share`). |
             | `NO_COLOR` | If set, the output has no colours. |

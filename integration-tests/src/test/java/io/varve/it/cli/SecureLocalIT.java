@@ -85,7 +85,7 @@ class SecureLocalIT {
         assertThat(owner.text("consume", "spread")).contains("value-0", "value-1", "value-2");
     }
 
-    /** Java 24 and later warn about native code and Unsafe unless the launcher allows them. */
+    /** Java warns about native code and Unsafe unless the launcher allows them. */
     private void assertNoJvmWarnings(Varve varve) throws IOException {
         varve.ok("topic", "create", "compressed");
         assertThat(varve.run("produce", "compressed", "-z", "zstd", "value").err())

@@ -20,9 +20,9 @@ final class ContainerEngine {
                 && ComposeProject.installed().isPresent();
     }
 
-    /** A system with the oldest Java that Varve supports. Compose builds {@link #IMAGE} on VARVE_BASE_IMAGE instead. */
-    static String java17Image() {
-        return System.getenv().getOrDefault("VARVE_BASE_IMAGE_17", "eclipse-temurin:17-jre");
+    /** A system with Java, on which Compose also builds {@link #IMAGE}. */
+    static String baseImage() {
+        return System.getenv().getOrDefault("VARVE_BASE_IMAGE", "eclipse-temurin:25-jre");
     }
 
     /** How compose is called here, with a project that has no name yet. */

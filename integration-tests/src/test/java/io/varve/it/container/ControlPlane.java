@@ -83,7 +83,7 @@ final class ControlPlane implements AutoCloseable {
         }
         run.addAll(List.of("--network=" + name, "--network-alias=" + HOST, "--tmpfs=/tmp"));
         run.addAll(List.of("--publish=127.0.0.1:" + port + ":" + PORT, "--volume=" + directory + ":/k:ro"));
-        run.addAll(List.of("--entrypoint=bash", ContainerEngine.java17Image(), "-c", SERVERS));
+        run.addAll(List.of("--entrypoint=bash", ContainerEngine.baseImage(), "-c", SERVERS));
         Commands.run(List.of("docker", "network", "create", "--label=" + name, name));
         Commands.run(run);
         await().atMost(Duration.ofMinutes(3))

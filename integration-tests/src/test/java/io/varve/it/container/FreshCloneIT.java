@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code docker compose up -d} in a checkout in which nothing has been built, on a base image with Java 17. */
+/** {@code docker compose up -d} in a checkout in which nothing has been built. */
 @EnabledIf(value = "io.varve.it.container.ContainerEngine#isThere", disabledReason = ContainerEngine.MISSING)
 @Timeout(1800)
 @Tag("release")
@@ -56,7 +56,7 @@ class FreshCloneIT {
         variables.put("VARVE_IMAGE", name);
         variables.put("VARVE_JAVA_OPTS", NodeProcess.C1_ONLY);
         variables.put("VARVE_BUILD_IMAGE", name + "-builder");
-        variables.put("VARVE_BASE_IMAGE", ContainerEngine.java17Image());
+        variables.put("VARVE_BASE_IMAGE", ContainerEngine.baseImage());
         var compose = new ComposeProject(ContainerEngine.compose().command(), name, Map.copyOf(variables));
         variables.put("COMPOSE_PROJECT_NAME", name);
         variables.put("SOURCES", ComposeProject.SOURCES.toString());

@@ -28,7 +28,7 @@ class PackagesIT {
     private static final String DATA = "data-0.1.0.tar.gz";
 
     private static final String WITHOUT_SYSTEMD = """
-            export VARVE_ARCHIVES=/nonexistent # Only the other test needs CDS archives, which take a minute to create.
+            export VARVE_ARCHIVES=/nonexistent # Only the other test needs start-up caches, which take a minute to create.
             service() {
               su -s /bin/bash varve -c 'varve node format --config /etc/varve/node.yaml --ignore-formatted &&
                 exec varve node run --config /etc/varve/node.yaml' >/tmp/node.log 2>&1 &
@@ -37,7 +37,7 @@ class PackagesIT {
             stop() { node=$(cat /var/lib/varve/.lock) && kill $node && tail --pid=$node -f /dev/null; }
             """;
 
-    private final GenericContainer<?> machine = new GenericContainer<>(ContainerEngine.java17Image());
+    private final GenericContainer<?> machine = new GenericContainer<>(ContainerEngine.baseImage());
 
     @BeforeEach
     void start() {
@@ -69,7 +69,7 @@ class PackagesIT {
         assertThat(runAsSomebody("varve consume new && varve local down")).startsWith("hello\n");
 
         runAsSomebody("test -d .local/share/varve/node-3");
-        runAsSomebody("timeout 240 bash -c 'until ls .cache/varve/classes-*/node-*.jsa; do sleep 0.5; done'");
+        runAsSomebody("timeout 240 bash -c 'until ls .cache/varve/classes-*/node-*.aot; do sleep 0.5; done'");
         runAsSomebody("tar xzf /data.tar.gz && varve local up --dir old");
         assertThat(runAsSomebody("varve consume old -b localhost:7171 | sort -n | tr '\\n' ' ' | sha256sum"))
                 .isEqualTo(run("seq 1000 | tr '\\n' ' ' | sha256sum"));

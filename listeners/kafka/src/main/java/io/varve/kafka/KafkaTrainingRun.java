@@ -18,8 +18,8 @@ import org.apache.kafka.common.serialization.StringSerializer;
 public final class KafkaTrainingRun {
     private static final String TOPIC = "kafka-training";
 
-    /** Only an AOT cache holds method profiles, which need load. */
-    private static final int RECORDS_PER_CODEC = Runtime.version().feature() >= 25 ? 8_000 : 20;
+    /** The cache holds method profiles, which need load. */
+    private static final int RECORDS_PER_CODEC = 8_000;
 
     private KafkaTrainingRun() {}
 

@@ -11,6 +11,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.SocketException;
 import java.nio.channels.UnresolvedAddressException;
+import java.nio.file.Files;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -85,6 +86,8 @@ final class RatisStart {
         if (again) {
             new LogTailCheck(directory, RatisProperties.MAX_ENTRY_BYTES).run();
             RaftCheck.beforeStart(directory);
+            // Ratis would refuse to start if its copy of the first voters, which has no checksum, differed from ours.
+            Files.deleteIfExists(directory.current().resolve("raft-meta.bootstrap"));
         }
         var group = RaftGroupId.valueOf(settings.identity().clusterId());
         var listeners = new Listeners();

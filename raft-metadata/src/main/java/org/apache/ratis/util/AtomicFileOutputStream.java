@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /**
- * Takes the place of the class with which Ratis 3.3.0 writes its term and vote, its configuration and the checksums of snapshots. The original
+ * Takes the place of the class with which Ratis 3.3.1 writes its term and vote, its configuration and the checksums of snapshots. The original
  * renames its temporary file on {@code close} even if a write has failed, so a full disk replaces a good file with an empty one. This class
  * collects the bytes, and renames only a file that has all of them.
  */

@@ -8,6 +8,7 @@ import io.varve.metadata.ratis.RaftStartException.Kind;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -65,6 +66,21 @@ class ForgetfulVotersTest {
             group.start(2);
             group.start(3);
 
+            group.awaitTopicEverywhere("orders");
+        }
+    }
+
+    @Test
+    void shouldFormTheQuorumAlthoughRatisCopyOfTheFirstVotersIsDamaged() throws Exception {
+        try (var group = new VoterGroup(directory, 3, LONG_TIMEOUTS)) {
+            group.start(1);
+            group.kill(1);
+            Path copy = current(group.settings(1)).resolve("raft-meta.bootstrap");
+            Files.writeString(copy, "damaged", StandardOpenOption.TRUNCATE_EXISTING);
+
+            group.startAll();
+
+            group.voter(group.leader()).populate("orders");
             group.awaitTopicEverywhere("orders");
         }
     }

@@ -14,7 +14,7 @@ import javax.management.remote.JMXServiceURL;
 
 /**
  * Answers each line of process ids with the heap bytes that these JVMs have allocated, including their ended threads.
- * It starts their local management agents, so they need no options, but Java 17.0.9 or later.
+ * It starts their local management agents, so they need no options.
  */
 final class AllocatedBytes {
     private final Map<String, MBeanServerConnection> connections = new HashMap<>();
