@@ -39,30 +39,35 @@ final class MetadataMessages {
 
     static FollowResponse response(ToFollower message) {
         var response = FollowResponse.newBuilder().setSubscription(message.subscription());
-        if (message instanceof StreamMessage.ImagePart part) {
-            var out = ImagePart.newBuilder().setPart(part.part());
-            part.records().forEach(r -> out.addRecords(RecordCodec.encode(r)));
-            response.setImagePart(out);
-        } else if (message instanceof StreamMessage.ImageEnd end) {
-            response.setImageEnd(ImageEnd.newBuilder()
-                    .setParts(end.parts())
-                    .setIndex(end.index())
-                    .setTerm(end.term())
-                    .setCrc(end.crc()));
-        } else if (message instanceof StreamMessage.Deltas deltas) {
-            var out = Deltas.newBuilder();
-            deltas.deltas().forEach(d -> out.addDeltas(delta(d)));
-            response.setDeltas(out);
-        } else if (message instanceof StreamMessage.Current c) {
-            response.setCurrent(
-                    Current.newBuilder().setIndex(c.index()).setTerm(c.term()).setInTouch(c.inTouch()));
-        } else if (message instanceof Refused refused) {
-            response.setRefused(FollowRefused.newBuilder()
-                    .setReason(
-                            refused.reason() == Refusal.DIVERGED
-                                    ? FollowRefusal.FOLLOW_REFUSAL_DIVERGED
-                                    : FollowRefusal.FOLLOW_REFUSAL_STARTING)
-                    .setDetail(refused.detail()));
+        switch (message) {
+            case StreamMessage.ImagePart part -> {
+                var out = ImagePart.newBuilder().setPart(part.part());
+                part.records().forEach(r -> out.addRecords(RecordCodec.encode(r)));
+                response.setImagePart(out);
+            }
+            case StreamMessage.ImageEnd end ->
+                response.setImageEnd(ImageEnd.newBuilder()
+                        .setParts(end.parts())
+                        .setIndex(end.index())
+                        .setTerm(end.term())
+                        .setCrc(end.crc()));
+            case StreamMessage.Deltas deltas -> {
+                var out = Deltas.newBuilder();
+                deltas.deltas().forEach(d -> out.addDeltas(delta(d)));
+                response.setDeltas(out);
+            }
+            case StreamMessage.Current c ->
+                response.setCurrent(Current.newBuilder()
+                        .setIndex(c.index())
+                        .setTerm(c.term())
+                        .setInTouch(c.inTouch()));
+            case Refused refused ->
+                response.setRefused(FollowRefused.newBuilder()
+                        .setReason(
+                                refused.reason() == Refusal.DIVERGED
+                                        ? FollowRefusal.FOLLOW_REFUSAL_DIVERGED
+                                        : FollowRefusal.FOLLOW_REFUSAL_STARTING)
+                        .setDetail(refused.detail()));
         }
         return response.build();
     }

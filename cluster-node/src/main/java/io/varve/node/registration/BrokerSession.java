@@ -222,37 +222,42 @@ public final class BrokerSession implements AutoCloseable {
     }
 
     private void perform(BrokerAction action) {
-        if (action instanceof Register register) {
-            newestRegistration = register.request();
-            register(register, 0);
-        } else if (action instanceof StoreEpoch store) {
-            store(store.brokerEpoch());
-        } else if (action instanceof SendHeartbeat send) {
-            var unused = voters.heartbeat(
-                            send.to(),
-                            send.heartbeat()
-                                    .withMeasurements(owner.diskSpace(), latencies.get())
-                                    .withPartitionLimit(partitionLimit.get()))
-                    .thenAccept(answer -> onHeartbeatResponse(send, answer));
-        } else if (action instanceof WantMetadata want) {
-            owner.metadataWanted(want.index());
-        } else if (action instanceof Unfenced) {
-            unfenced.complete(null);
-            LOG.info("node {} is unfenced and can lead partitions", registration.nodeId());
-        } else if (action instanceof Fenced) {
-            LOG.warn("node {} is fenced: the controller missed its heartbeats", registration.nodeId());
-        } else if (action instanceof Isolated) {
-            LOG.warn("node {} has lost contact with the controller", registration.nodeId());
-            owner.isolated(true);
-        } else if (action instanceof Connected) {
-            LOG.info("node {} has regained contact with the controller", registration.nodeId());
-            owner.isolated(false);
-        } else if (action instanceof FlushAndMark || action instanceof Exit) {
-            mayStop.complete(null); // The caller of leave() flushes the logs and writes the marker.
-        } else if (action instanceof Stop stop) {
-            mayStop.complete(null);
-            registered.completeExceptionally(new MetadataRejection(stop.why(), Outcome.OUTCOME_NOT_APPLIED));
-            owner.mustStop(stop.why());
+        switch (action) {
+            case Register register -> {
+                newestRegistration = register.request();
+                register(register, 0);
+            }
+            case StoreEpoch store -> store(store.brokerEpoch());
+            case SendHeartbeat send -> {
+                var unused = voters.heartbeat(
+                                send.to(),
+                                send.heartbeat()
+                                        .withMeasurements(owner.diskSpace(), latencies.get())
+                                        .withPartitionLimit(partitionLimit.get()))
+                        .thenAccept(answer -> onHeartbeatResponse(send, answer));
+            }
+            case WantMetadata want -> owner.metadataWanted(want.index());
+            case Unfenced _ -> {
+                unfenced.complete(null);
+                LOG.info("node {} is unfenced and can lead partitions", registration.nodeId());
+            }
+            case Fenced _ -> LOG.warn("node {} is fenced: the controller missed its heartbeats", registration.nodeId());
+            case Isolated _ -> {
+                LOG.warn("node {} has lost contact with the controller", registration.nodeId());
+                owner.isolated(true);
+            }
+            case Connected _ -> {
+                LOG.info("node {} has regained contact with the controller", registration.nodeId());
+                owner.isolated(false);
+            }
+            case FlushAndMark _, Exit _ -> {
+                mayStop.complete(null); // The caller of leave() flushes the logs and writes the marker.
+            }
+            case Stop stop -> {
+                mayStop.complete(null);
+                registered.completeExceptionally(new MetadataRejection(stop.why(), Outcome.OUTCOME_NOT_APPLIED));
+                owner.mustStop(stop.why());
+            }
         }
     }
 

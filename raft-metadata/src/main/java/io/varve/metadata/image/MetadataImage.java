@@ -216,58 +216,51 @@ public record MetadataImage(
         private PSortedMap<String, MirrorLink> links = links();
 
         void add(MetadataRecord r) {
-            if (r instanceof PartitionRecord p) {
-                topics = topics.plus(topicOfPartition(p.topicId()).plus(p.partition()));
-            } else if (r instanceof TopicRecord t) {
-                var topic = topics.find(t.id())
-                        .orElseGet(() -> TopicImage.of(t.id(), t.name(), t.configs(), t.durability()));
-                topics = topics.plus(topic.describedBy(t));
-            } else if (r instanceof TopicRemovedRecord t) {
-                topics = topics.minus(t.id());
-            } else if (r instanceof BrokerRecord b) {
-                brokers = brokers.plus(b.broker().id(), b.broker());
-            } else if (r instanceof BrokerRemovedRecord b) {
-                brokers = brokers.minus(b.id());
-            } else if (r instanceof ProducerIdsRecord p) {
-                nextProducerId = p.nextProducerId();
-            } else if (r instanceof RequestRecord q) {
-                requests = requests.plus(q.index(), q.id(), q.answer());
-            } else if (r instanceof ControllerRecord c) {
-                controller = c.controller();
-            } else if (r instanceof DataLossRecord d) {
-                topics = topics.plus(topicOfPartition(d.topicId()).plus(d.notice()));
-            } else if (r instanceof DataLossRemovedRecord d) {
-                topics = topics.plus(topicOfPartition(d.partition().topicId())
-                        .minusDataLoss(d.partition().partition()));
-            } else if (r instanceof AbandonedRangeRecord a) {
-                topics = topics.plus(topicOfPartition(a.range().topicId()).plus(a.range()));
-            } else if (r instanceof FeatureRecord f) {
-                featureLevel = f.level();
-            } else if (r instanceof OfSecurity fact) {
-                security = fact.in(security);
-            } else if (r instanceof GroupConfigRecord g) {
-                groupConfigs = g.config().values().isEmpty()
-                        ? groupConfigs.minus(g.group())
-                        : groupConfigs.plus(g.group(), g.config());
-            } else if (r instanceof OfMqtt fact) {
-                mqttRoutes = fact.in(mqttRoutes);
-            } else if (r instanceof EntityConfigRecord e) {
-                entityConfigs = entityConfigs.plus(e);
-                if (e.type() == EntityType.ROLE) {
-                    security = security.withRoles(entityConfigs.all(EntityType.ROLE));
+            switch (r) {
+                case PartitionRecord p ->
+                    topics = topics.plus(topicOfPartition(p.topicId()).plus(p.partition()));
+                case TopicRecord t -> {
+                    var topic = topics.find(t.id())
+                            .orElseGet(() -> TopicImage.of(t.id(), t.name(), t.configs(), t.durability()));
+                    topics = topics.plus(topic.describedBy(t));
                 }
-            } else if (r instanceof OfLinks fact) {
-                links = fact.in(links);
-            } else if (r instanceof QueueTopicRecord q) {
-                topics = topics.plus(topicOfPartition(q.topicId()).withQueues());
-            } else if (r instanceof TopicModeRecord m) {
-                topics = topics.plus(topicOfPartition(m.topicId()).with(m.mode()));
-            } else if (r instanceof TopicRemoteRecord p) {
-                topics = topics.plus(topicOfPartition(p.prefix().topicId()).with(p));
-            } else if (r instanceof OfRemote fact) {
-                remote = fact.in(remote);
-            } else if (!(r instanceof UncleanElectionRecord)) { // That record only reports an event.
-                throw new IllegalStateException("unknown record " + r);
+                case TopicRemovedRecord t -> topics = topics.minus(t.id());
+                case BrokerRecord b -> brokers = brokers.plus(b.broker().id(), b.broker());
+                case BrokerRemovedRecord b -> brokers = brokers.minus(b.id());
+                case ProducerIdsRecord p -> nextProducerId = p.nextProducerId();
+                case RequestRecord q -> requests = requests.plus(q.index(), q.id(), q.answer());
+                case ControllerRecord c -> controller = c.controller();
+                case DataLossRecord d ->
+                    topics = topics.plus(topicOfPartition(d.topicId()).plus(d.notice()));
+                case DataLossRemovedRecord d ->
+                    topics = topics.plus(topicOfPartition(d.partition().topicId())
+                            .minusDataLoss(d.partition().partition()));
+                case AbandonedRangeRecord a ->
+                    topics = topics.plus(topicOfPartition(a.range().topicId()).plus(a.range()));
+                case FeatureRecord f -> featureLevel = f.level();
+                case OfSecurity fact -> security = fact.in(security);
+                case GroupConfigRecord g ->
+                    groupConfigs = g.config().values().isEmpty()
+                            ? groupConfigs.minus(g.group())
+                            : groupConfigs.plus(g.group(), g.config());
+                case OfMqtt fact -> mqttRoutes = fact.in(mqttRoutes);
+                case EntityConfigRecord e -> {
+                    entityConfigs = entityConfigs.plus(e);
+                    if (e.type() == EntityType.ROLE) {
+                        security = security.withRoles(entityConfigs.all(EntityType.ROLE));
+                    }
+                }
+                case OfLinks fact -> links = fact.in(links);
+                case QueueTopicRecord q ->
+                    topics = topics.plus(topicOfPartition(q.topicId()).withQueues());
+                case TopicModeRecord m ->
+                    topics = topics.plus(topicOfPartition(m.topicId()).with(m.mode()));
+                case TopicRemoteRecord p ->
+                    topics = topics.plus(topicOfPartition(p.prefix().topicId()).with(p));
+                case OfRemote fact -> remote = fact.in(remote);
+                case UncleanElectionRecord _ -> {
+                    // It only reports an event.
+                }
             }
         }
 

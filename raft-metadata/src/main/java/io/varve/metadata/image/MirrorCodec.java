@@ -64,29 +64,28 @@ public final class MirrorCodec {
     }
 
     static void encode(OfLinks fact, ImageRecord.Builder out) {
-        if (fact instanceof LinkRecord r) {
-            var link = out.getLinkBuilder()
-                    .setName(r.name())
-                    .setCreatedIndex(r.createdIndex())
-                    .setVersion(r.version())
-                    .setSourceClusterId(r.sourceClusterId())
-                    .setSettings(spec(r.spec()));
-            r.pause().ifPresent(link::setPause);
-        } else if (fact instanceof LinkRemovedRecord r) {
-            out.setLinkRemoved(r.name());
-        } else if (fact instanceof CopiedRecord r) {
-            out.setCopied(copied(r));
-        } else if (fact instanceof PromotedTopicRecord r) {
-            out.getPromotedTopicBuilder()
-                    .setLink(r.link())
-                    .setTopic(r.topic())
-                    .setSourceTopicId(Uuids.toBytes(r.promotion().sourceTopicId()))
-                    .addAllEndOffsets(r.promotion().endOffsets())
-                    .setForced(r.promotion().forced())
-                    .setPromotedMs(r.promotion().promotedMillis());
-        } else {
-            var r = (PromotedGroupRecord) fact;
-            out.getPromotedGroupBuilder().setLink(r.link()).setGroup(r.group());
+        switch (fact) {
+            case LinkRecord r -> {
+                var link = out.getLinkBuilder()
+                        .setName(r.name())
+                        .setCreatedIndex(r.createdIndex())
+                        .setVersion(r.version())
+                        .setSourceClusterId(r.sourceClusterId())
+                        .setSettings(spec(r.spec()));
+                r.pause().ifPresent(link::setPause);
+            }
+            case LinkRemovedRecord r -> out.setLinkRemoved(r.name());
+            case CopiedRecord r -> out.setCopied(copied(r));
+            case PromotedTopicRecord r ->
+                out.getPromotedTopicBuilder()
+                        .setLink(r.link())
+                        .setTopic(r.topic())
+                        .setSourceTopicId(Uuids.toBytes(r.promotion().sourceTopicId()))
+                        .addAllEndOffsets(r.promotion().endOffsets())
+                        .setForced(r.promotion().forced())
+                        .setPromotedMs(r.promotion().promotedMillis());
+            case PromotedGroupRecord r ->
+                out.getPromotedGroupBuilder().setLink(r.link()).setGroup(r.group());
         }
     }
 

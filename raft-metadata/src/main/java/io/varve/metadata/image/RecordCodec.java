@@ -55,66 +55,54 @@ public final class RecordCodec {
 
     public static ImageRecord encode(MetadataRecord r) {
         var out = ImageRecord.newBuilder();
-        if (r instanceof ControllerRecord c) {
-            out.setController(controller(c.controller()));
-        } else if (r instanceof FeatureRecord f) {
-            out.setFeature(io.varve.proto.metadata.v1.FeatureRecord.newBuilder().setLevel(f.level()));
-        } else if (r instanceof BrokerRecord b) {
-            out.setBroker(broker(b.broker()));
-        } else if (r instanceof BrokerRemovedRecord b) {
-            out.setBrokerRemoved(
-                    io.varve.proto.metadata.v1.BrokerRemovedRecord.newBuilder().setId(b.id()));
-        } else if (r instanceof TopicRecord t) {
-            out.setTopic(topic(t));
-        } else if (r instanceof PartitionRecord p) {
-            out.setPartition(partition(p.topicId(), p.partition()));
-        } else if (r instanceof TopicRemovedRecord t) {
-            out.setTopicRemoved(
-                    io.varve.proto.metadata.v1.TopicRemovedRecord.newBuilder().setTopicId(Uuids.toBytes(t.id())));
-        } else if (r instanceof ProducerIdsRecord p) {
-            out.setProducerIds(
-                    io.varve.proto.metadata.v1.ProducerIdsRecord.newBuilder().setNextProducerId(p.nextProducerId()));
-        } else if (r instanceof RequestRecord q) {
-            out.setRequest(io.varve.proto.metadata.v1.RequestRecord.newBuilder()
-                    .setRequestId(request(q.id()))
-                    .setIndex(q.index())
-                    .setReply(ResultCodec.encode(q.answer())));
-        } else if (r instanceof UncleanElectionRecord u) {
-            out.setUncleanElection(io.varve.proto.metadata.v1.UncleanElectionRecord.newBuilder()
-                    .setTopicId(Uuids.toBytes(u.topicId()))
-                    .setPartition(u.partition())
-                    .setLeader(u.leader())
-                    .setLeaderEpoch(u.leaderEpoch())
-                    .addAllReports(u.reports().stream().map(RecordCodec::report).toList()));
-        } else if (r instanceof DataLossRecord d) {
-            out.setDataLoss(dataLoss(d.topicId(), d.notice()));
-        } else if (r instanceof DataLossRemovedRecord d) {
-            out.setDataLossRemoved(replica(d.partition()));
-        } else if (r instanceof AbandonedRangeRecord a) {
-            out.setAbandonedRange(a.range().toProto());
-        } else if (r instanceof GroupConfigRecord g) {
-            out.setGroupConfig(io.varve.proto.metadata.v1.GroupConfigRecord.newBuilder()
-                    .setGroup(g.group())
-                    .addAllConfigs(configs(g.config().values())));
-        } else if (r instanceof EntityConfigRecord e) {
-            out.setEntityConfig(io.varve.proto.metadata.v1.EntityConfigRecord.newBuilder()
-                    .setType(e.type().toProto())
-                    .setName(e.name())
-                    .addAllConfigs(configs(e.configs())));
-        } else if (r instanceof QueueTopicRecord q) {
-            out.setQueueTopic(Uuids.toBytes(q.topicId()));
-        } else if (r instanceof TopicModeRecord m) {
-            MirrorCodec.encode(m, out);
-        } else if (r instanceof TopicRemoteRecord || r instanceof OfRemote) {
-            RemoteCodec.encode(r, out);
-        } else if (r instanceof OfLinks fact) {
-            MirrorCodec.encode(fact, out);
-        } else if (r instanceof OfMqtt fact) {
-            MqttRouteCodec.encode(fact, out);
-        } else if (r instanceof OfSecurity fact) {
-            SecurityCodec.encode(fact, out);
-        } else {
-            throw new IllegalStateException("unknown record " + r);
+        switch (r) {
+            case ControllerRecord c -> out.setController(controller(c.controller()));
+            case FeatureRecord f ->
+                out.setFeature(
+                        io.varve.proto.metadata.v1.FeatureRecord.newBuilder().setLevel(f.level()));
+            case BrokerRecord b -> out.setBroker(broker(b.broker()));
+            case BrokerRemovedRecord b ->
+                out.setBrokerRemoved(io.varve.proto.metadata.v1.BrokerRemovedRecord.newBuilder()
+                        .setId(b.id()));
+            case TopicRecord t -> out.setTopic(topic(t));
+            case PartitionRecord p -> out.setPartition(partition(p.topicId(), p.partition()));
+            case TopicRemovedRecord t ->
+                out.setTopicRemoved(io.varve.proto.metadata.v1.TopicRemovedRecord.newBuilder()
+                        .setTopicId(Uuids.toBytes(t.id())));
+            case ProducerIdsRecord p ->
+                out.setProducerIds(io.varve.proto.metadata.v1.ProducerIdsRecord.newBuilder()
+                        .setNextProducerId(p.nextProducerId()));
+            case RequestRecord q ->
+                out.setRequest(io.varve.proto.metadata.v1.RequestRecord.newBuilder()
+                        .setRequestId(request(q.id()))
+                        .setIndex(q.index())
+                        .setReply(ResultCodec.encode(q.answer())));
+            case UncleanElectionRecord u ->
+                out.setUncleanElection(io.varve.proto.metadata.v1.UncleanElectionRecord.newBuilder()
+                        .setTopicId(Uuids.toBytes(u.topicId()))
+                        .setPartition(u.partition())
+                        .setLeader(u.leader())
+                        .setLeaderEpoch(u.leaderEpoch())
+                        .addAllReports(
+                                u.reports().stream().map(RecordCodec::report).toList()));
+            case DataLossRecord d -> out.setDataLoss(dataLoss(d.topicId(), d.notice()));
+            case DataLossRemovedRecord d -> out.setDataLossRemoved(replica(d.partition()));
+            case AbandonedRangeRecord a -> out.setAbandonedRange(a.range().toProto());
+            case GroupConfigRecord g ->
+                out.setGroupConfig(io.varve.proto.metadata.v1.GroupConfigRecord.newBuilder()
+                        .setGroup(g.group())
+                        .addAllConfigs(configs(g.config().values())));
+            case EntityConfigRecord e ->
+                out.setEntityConfig(io.varve.proto.metadata.v1.EntityConfigRecord.newBuilder()
+                        .setType(e.type().toProto())
+                        .setName(e.name())
+                        .addAllConfigs(configs(e.configs())));
+            case QueueTopicRecord q -> out.setQueueTopic(Uuids.toBytes(q.topicId()));
+            case TopicModeRecord m -> MirrorCodec.encode(m, out);
+            case TopicRemoteRecord _, OfRemote _ -> RemoteCodec.encode(r, out);
+            case OfLinks fact -> MirrorCodec.encode(fact, out);
+            case OfMqtt fact -> MqttRouteCodec.encode(fact, out);
+            case OfSecurity fact -> SecurityCodec.encode(fact, out);
         }
         return out.build();
     }

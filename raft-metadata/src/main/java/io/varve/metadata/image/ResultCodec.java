@@ -28,25 +28,23 @@ public final class ResultCodec {
 
     public static CommandReply encode(CommandResult result) {
         var reply = CommandReply.newBuilder();
-        if (result instanceof Rejected r) {
-            reply.setFailure(failure(r.error()));
-        } else if (result instanceof Done) {
-            reply.setDone(DoneReply.getDefaultInstance());
-        } else if (result instanceof BrokerRegistered b) {
-            reply.setBroker(BrokerReply.newBuilder().setBrokerEpoch(b.brokerEpoch()));
-        } else if (result instanceof Topics t) {
-            var topics = TopicsReply.newBuilder();
-            t.topics().forEach(one -> topics.addTopics(topic(one)));
-            reply.setTopics(topics);
-        } else if (result instanceof Partitions p) {
-            var partitions = PartitionsReply.newBuilder();
-            p.partitions().forEach(one -> partitions.addPartitions(partition(one)));
-            reply.setPartitions(partitions);
-        } else if (result instanceof ProducerIds p) {
-            reply.setProducerIds(
-                    ProducerIdsReply.newBuilder().setFirst(p.first()).setCount(p.count()));
-        } else {
-            throw new IllegalStateException("unknown result " + result);
+        switch (result) {
+            case Rejected r -> reply.setFailure(failure(r.error()));
+            case Done _ -> reply.setDone(DoneReply.getDefaultInstance());
+            case BrokerRegistered b -> reply.setBroker(BrokerReply.newBuilder().setBrokerEpoch(b.brokerEpoch()));
+            case Topics t -> {
+                var topics = TopicsReply.newBuilder();
+                t.topics().forEach(one -> topics.addTopics(topic(one)));
+                reply.setTopics(topics);
+            }
+            case Partitions p -> {
+                var partitions = PartitionsReply.newBuilder();
+                p.partitions().forEach(one -> partitions.addPartitions(partition(one)));
+                reply.setPartitions(partitions);
+            }
+            case ProducerIds p ->
+                reply.setProducerIds(
+                        ProducerIdsReply.newBuilder().setFirst(p.first()).setCount(p.count()));
         }
         return reply.build();
     }

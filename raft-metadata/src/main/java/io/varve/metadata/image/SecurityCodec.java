@@ -27,30 +27,29 @@ public final class SecurityCodec {
     private SecurityCodec() {}
 
     static void encode(OfSecurity record, ImageRecord.Builder out) {
-        if (record instanceof AccessModeRecord m) {
-            out.setSecurity(SecurityRecord.newBuilder().setMode(mode(m.mode())).setSecret(bytes(m.secret())));
-        } else if (record instanceof UserRecord u) {
-            out.setUser(io.varve.proto.metadata.v1.UserRecord.newBuilder()
-                    .setName(u.user().name())
-                    .setSuperUser(u.user().isSuper())
-                    .addAllVerifiers(u.user().verifiers().stream()
-                            .map(SecurityCodec::verifier)
-                            .toList())
-                    .setIndex(u.user().index()));
-        } else if (record instanceof UserRemovedRecord u) {
-            out.setUserRemoved(
-                    io.varve.proto.metadata.v1.UserRemovedRecord.newBuilder().setName(u.name()));
-        } else if (record instanceof RuleRecord r) {
-            out.setRule(rule(r.rule()));
-        } else if (record instanceof RuleRemovedRecord r) {
-            out.setRuleRemoved(rule(r.rule()));
-        } else if (record instanceof QuotaRecord q) {
-            out.getQuotaBuilder()
-                    .setPrincipal(q.principal())
-                    .setProduceBytesPerSecond(q.quota().produce())
-                    .setConsumeBytesPerSecond(q.quota().consume());
-        } else if (record instanceof RevocationRecord r) {
-            out.getRevokedCertificateBuilder().setSerial(r.serial());
+        switch (record) {
+            case AccessModeRecord m ->
+                out.setSecurity(
+                        SecurityRecord.newBuilder().setMode(mode(m.mode())).setSecret(bytes(m.secret())));
+            case UserRecord u ->
+                out.setUser(io.varve.proto.metadata.v1.UserRecord.newBuilder()
+                        .setName(u.user().name())
+                        .setSuperUser(u.user().isSuper())
+                        .addAllVerifiers(u.user().verifiers().stream()
+                                .map(SecurityCodec::verifier)
+                                .toList())
+                        .setIndex(u.user().index()));
+            case UserRemovedRecord u ->
+                out.setUserRemoved(io.varve.proto.metadata.v1.UserRemovedRecord.newBuilder()
+                        .setName(u.name()));
+            case RuleRecord r -> out.setRule(rule(r.rule()));
+            case RuleRemovedRecord r -> out.setRuleRemoved(rule(r.rule()));
+            case QuotaRecord q ->
+                out.getQuotaBuilder()
+                        .setPrincipal(q.principal())
+                        .setProduceBytesPerSecond(q.quota().produce())
+                        .setConsumeBytesPerSecond(q.quota().consume());
+            case RevocationRecord r -> out.getRevokedCertificateBuilder().setSerial(r.serial());
         }
     }
 

@@ -135,24 +135,24 @@ public final class FeedFollower {
             return;
         }
         contactNanos = nowNanos;
-        if (message instanceof Deltas deltas) {
-            apply(deltas.deltas(), nowNanos);
-        } else if (message instanceof ImagePart part) {
-            if (part.part() == 0) {
-                partial = new PartialImage();
+        switch (message) {
+            case Deltas deltas -> apply(deltas.deltas(), nowNanos);
+            case ImagePart part -> {
+                if (part.part() == 0) {
+                    partial = new PartialImage();
+                }
+                if (partial == null || !partial.add(part)) {
+                    resync(nowNanos);
+                }
             }
-            if (partial == null || !partial.add(part)) {
-                resync(nowNanos);
+            case ImageEnd end -> complete(end, nowNanos);
+            case Current c -> compare(c, nowNanos);
+            case Refused refused -> {
+                if (refused.reason() == Refusal.DIVERGED) {
+                    port.diverged(refused.detail());
+                }
+                next(nowNanos);
             }
-        } else if (message instanceof ImageEnd end) {
-            complete(end, nowNanos);
-        } else if (message instanceof Current c) {
-            compare(c, nowNanos);
-        } else if (message instanceof Refused refused) {
-            if (refused.reason() == Refusal.DIVERGED) {
-                port.diverged(refused.detail());
-            }
-            next(nowNanos);
         }
     }
 
