@@ -168,7 +168,7 @@ export class Search {
     const scannedBefore = this.reader.scannedBytes;
     let kept = [];
     let matches = 0;
-    for (let offset = begin; offset < cursor.end; ) {
+    for (let offset = begin; offset < cursor.end;) {
       const { records, next, deleted } = await this.read(cursor.partition, offset, cursor.end, signal);
       if (deleted > 0) cursor.start = next;
       matches += records.length;
