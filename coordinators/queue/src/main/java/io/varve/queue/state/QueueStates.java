@@ -30,6 +30,7 @@ import io.varve.queue.core.QueuePartition;
 import io.varve.queue.state.StateRecord.StoredHead;
 import io.varve.record.Sizes;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -37,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,16 +66,10 @@ public final class QueueStates implements StateMachine {
         public static final Limits DEFAULT = new Limits(2_000, 100_000, 512 << 10);
     }
 
-    private record LostTopic(String queue, String name) {}
-
     private final Limits limits;
     private final CoordinatorMemory memory;
     private final Timers timers;
     private final StateTable table = new StateTable();
-
-    /** The topics that were deleted under a queue, oldest first. A new topic of that name is read from its start (Q20). */
-    private final Set<LostTopic> lostTopics = new LinkedHashSet<>();
-
     private TopicsView topics = TopicsView.EMPTY;
     private long nextOffset;
     private boolean awaitsTopics; // whether a head's topic is newer than this node's metadata
@@ -93,8 +89,10 @@ public final class QueueStates implements StateMachine {
         StoredHead stored = table.heads().get(partition);
         if (stored == null) {
             requireRoom(partition.queue(), 1);
+            boolean isFirst =
+                    table.heads(partition.queue(), partition.topicId()).isEmpty();
             int initialPartitions =
-                    initialPartitions(partition, isRecreated(partition) ? 0 : request.getPartitionCount());
+                    isFirst && isRecreated(partition) ? 0 : initialPartitions(partition, request.getPartitionCount());
             boolean wasAdded = partition.partition() >= initialPartitions; // Q20
             stored = newHead(wasAdded ? request.getLogStartOffset() : request.getStartOffset(), initialPartitions, 0);
         } else if (request.getLeaderEpoch() < stored.head().getLeaderEpoch()) {
@@ -109,7 +107,7 @@ public final class QueueStates implements StateMachine {
                 .setSequence(0)
                 .build();
         return Step.of(
-                List.of(new StateRecord.Head(partition, stored.with(head))),
+                List.of(new StateRecord.Head(partition, stored.with(head).named(nameHash(partition)))),
                 OpenQueueStateResponse.newBuilder()
                         .setHead(head)
                         .setPages(table.pages(partition, Long.MIN_VALUE, limits.pieceBytes()))
@@ -238,17 +236,20 @@ public final class QueueStates implements StateMachine {
         StoredHead reset = newHead(
                 start.getOffset(), initialPartitions(partition, start.getPartitionCount()), before.getLeaderEpoch());
         ByteString source = start.getSourceTopicId().isEmpty() ? before.getSourceTopicId() : start.getSourceTopicId();
-        return reset.with(reset.head().toBuilder().setSourceTopicId(source).build());
+        return reset.with(reset.head().toBuilder().setSourceTopicId(source).build())
+                .named(nameHash(partition));
     }
 
     /** Deletes a queue's state for some topics, or for all if none is named (Q21). */
     public Step<Done> delete(QueueTopics request) {
         Set<ByteString> topicIds = Set.copyOf(request.getTopicIdsList());
-        lostTopics.removeIf(lost -> lost.queue.equals(request.getQueue()));
-        return replaceHeads(table.heads(request.getQueue()).keySet().stream()
+        Stream<StateRecord> deletedTopics = table.deletedTopics().stream()
+                .filter(key -> topicIds.isEmpty() && key.queue().equals(request.getQueue()))
+                .map(key -> new StateRecord.DeletedTopic(key, false));
+        Stream<StateRecord> heads = table.heads(request.getQueue()).keySet().stream()
                 .filter(partition -> topicIds.isEmpty() || topicIds.contains(Uuids.toBytes(partition.topicId())))
-                .<StateRecord>map(partition -> new StateRecord.Head(partition, null))
-                .toList());
+                .map(partition -> new StateRecord.Head(partition, null));
+        return replaceHeads(Stream.concat(deletedTopics, heads).toList());
     }
 
     /** The step is atomic unless it exceeds the size of a write, which takes thousands of partitions. It is safe to repeat either way. */
@@ -318,14 +319,20 @@ public final class QueueStates implements StateMachine {
                 .setEndOffset(startOffset)
                 .setInitialPartitions(initialPartitions)
                 .build();
-        return new StoredHead(head, nextOffset, topics.version());
+        return new StoredHead(head, nextOffset, topics.version(), null);
     }
 
+    /** For a topic without a head, returns whether the queue has read an earlier one of its name, which the sweep may not have reached yet (Q20). */
     private boolean isRecreated(QueuePartition partition) {
-        TopicsView.Topic topic = topics.topic(partition.topicId());
-        return topic != null
-                && topic.isNewFrom(0)
-                && lostTopics.contains(new LostTopic(partition.queue(), topic.name()));
+        UUID name = nameHash(partition);
+        return requireTopic(partition).isNewFrom(0)
+                && (table.deletedTopics().contains(StateRecord.DeletedTopic.of(partition.queue(), name))
+                        || table.heads(partition.queue()).values().stream()
+                                .anyMatch(head -> name.equals(head.nameHash())));
+    }
+
+    private UUID nameHash(QueuePartition partition) {
+        return UUID.nameUUIDFromBytes(requireTopic(partition).name().getBytes(StandardCharsets.UTF_8));
     }
 
     private int initialPartitions(QueuePartition partition, int partitionCount) {
@@ -333,13 +340,15 @@ public final class QueueStates implements StateMachine {
         return first == null ? partitionCount : first.getValue().head().getInitialPartitions();
     }
 
-    private void requireTopic(QueuePartition partition) {
-        if (topics.topic(partition.topicId()) == null) {
+    private TopicsView.Topic requireTopic(QueuePartition partition) {
+        TopicsView.Topic topic = topics.topic(partition.topicId());
+        if (topic == null) {
             throw new CoordinatorException(
                     ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_ID,
                     "the coordinator of queue " + partition.queue() + " knows no topic with the id "
                             + Uuids.toText(partition.topicId()));
         }
+        return topic;
     }
 
     private void requireRoom(String queue, int addedHeads) {
@@ -379,9 +388,12 @@ public final class QueueStates implements StateMachine {
         timers.set("sweep", 0, SWEEP_RETRY_MILLIS, this::sweep);
     }
 
-    /** Deletes the heads of deleted topics (Q20), or else void pages, and runs again until it finds nothing. */
+    /** Replaces the heads of deleted topics with their names (Q20), or else deletes void pages, and runs again until it finds nothing. */
     private Step<Done> sweep() {
-        List<StateRecord> heads = new ArrayList<>();
+        Set<StateRecord> heads = new LinkedHashSet<>();
+        table.deletedTopics().stream()
+                .limit(Math.max(0, table.deletedTopics().size() - limits.queues()))
+                .forEach(oldest -> heads.add(new StateRecord.DeletedTopic(oldest, false)));
         awaitsTopics = false;
         table.heads().forEach((partition, stored) -> {
             if (topics.topic(partition.topicId()) != null) {
@@ -390,10 +402,14 @@ public final class QueueStates implements StateMachine {
             if (topics.version() <= stored.metadataIndex()) {
                 awaitsTopics = true;
             } else if (heads.size() < SWEEP_RECORDS) {
+                if (stored.nameHash() != null) { // It goes first, because only a part of the step may be stored.
+                    heads.add(new StateRecord.DeletedTopic(
+                            StateRecord.DeletedTopic.of(partition.queue(), stored.nameHash()), true));
+                }
                 heads.add(new StateRecord.Head(partition, null));
             }
         });
-        List<StateRecord> tombstones = heads.isEmpty() ? table.voidPages(SWEEP_RECORDS) : heads;
+        List<StateRecord> tombstones = heads.isEmpty() ? table.voidPages(SWEEP_RECORDS) : List.copyOf(heads);
         return new Step<>(tombstones, Done.DONE, true, false, committed -> {
             if (committed && !tombstones.isEmpty()) {
                 scheduleSweep();
@@ -443,15 +459,6 @@ public final class QueueStates implements StateMachine {
     public void topicsChanged(TopicsChange change) {
         topics = change.now();
         if (awaitsTopics || !change.deleted().isEmpty()) {
-            for (QueuePartition partition : table.heads().keySet()) {
-                TopicsView.Topic before = change.before().topic(partition.topicId());
-                if (before != null
-                        && change.deleted().contains(before.id())
-                        && lostTopics.add(new LostTopic(partition.queue(), before.name()))
-                        && lostTopics.size() > limits.queues()) {
-                    lostTopics.remove(lostTopics.iterator().next());
-                }
-            }
             scheduleSweep();
         }
     }

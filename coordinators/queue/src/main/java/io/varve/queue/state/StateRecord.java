@@ -14,6 +14,7 @@ import io.varve.proto.coordinator.v1.QueueRecordKey;
 import io.varve.queue.core.QueuePartition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** A record of the coordinator's log, and its encoding as a {@link QueueRecordKey} and a {@link QueueRecord} (Q1). <i>Immutable.</i> */
@@ -25,9 +26,17 @@ public sealed interface StateRecord extends Entry {
     QueuePartition partition();
 
     /** A head, with the fields of {@link QueueRecord} that only the coordinator uses. */
-    record StoredHead(QueueHead head, long pagesFromOffset, long metadataIndex) {
+    record StoredHead(
+            QueueHead head,
+            long pagesFromOffset,
+            long metadataIndex,
+            @Nullable UUID nameHash) {
         StoredHead with(QueueHead next) {
-            return new StoredHead(next, pagesFromOffset, metadataIndex);
+            return new StoredHead(next, pagesFromOffset, metadataIndex, nameHash);
+        }
+
+        StoredHead named(UUID hash) {
+            return new StoredHead(head, pagesFromOffset, metadataIndex, hash);
         }
     }
 
@@ -47,8 +56,35 @@ public sealed interface StateRecord extends Entry {
                             .setHead(stored.head())
                             .setPagesFromOffset(stored.pagesFromOffset())
                             .setMetadataIndex(stored.metadataIndex())
+                            .setTopicNameHash(
+                                    stored.nameHash() == null ? ByteString.EMPTY : Uuids.toBytes(stored.nameHash()))
                             .build()
                             .toByteArray();
+        }
+    }
+
+    /**
+     * Says that a topic was deleted under a queue. Release 0.6.0 reads it as the head of an unknown topic, and deletes it.
+     *
+     * @param partition the result of {@link #of}
+     * @param exists false for a tombstone
+     */
+    record DeletedTopic(QueuePartition partition, boolean exists) implements StateRecord {
+        private static final int PARTITION = -1;
+
+        static QueuePartition of(String queue, UUID nameHash) {
+            return new QueuePartition(queue, nameHash, PARTITION);
+        }
+
+        @Override
+        public byte[] key() {
+            return keyOf(partition).build().toByteArray();
+        }
+
+        @Override
+        public byte @Nullable [] value() {
+            return new Head(partition, exists ? new StoredHead(QueueHead.getDefaultInstance(), 0, 0, null) : null)
+                    .value();
         }
     }
 
@@ -86,6 +122,9 @@ public sealed interface StateRecord extends Entry {
             QueueRecordKey parsed = QueueRecordKey.parseFrom(key.duplicate());
             var partition =
                     new QueuePartition(parsed.getQueue(), Uuids.fromBytes(parsed.getTopicId()), parsed.getPartition());
+            if (partition.partition() == DeletedTopic.PARTITION) {
+                return new DeletedTopic(partition, value != null);
+            }
             return parsed.hasPage()
                     ? new Page(partition, parsed.getPage(), value == null ? null : decodePage(offset, value))
                     : new Head(partition, value == null ? null : decodeHead(offset, value));
@@ -97,7 +136,8 @@ public sealed interface StateRecord extends Entry {
     private static StoredHead decodeHead(long offset, ByteBuffer value) throws IOException {
         QueueRecord record = QueueRecord.parseFrom(value.duplicate());
         checkVersion(offset, record.getVersion());
-        return new StoredHead(record.getHead(), record.getPagesFromOffset(), record.getMetadataIndex());
+        UUID nameHash = record.getTopicNameHash().isEmpty() ? null : Uuids.fromBytes(record.getTopicNameHash());
+        return new StoredHead(record.getHead(), record.getPagesFromOffset(), record.getMetadataIndex(), nameHash);
     }
 
     private static ByteString decodePage(long offset, ByteBuffer value) throws IOException {

@@ -12,9 +12,11 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.SequencedSet;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -28,7 +30,7 @@ final class StateTable {
     private static final UUID FIRST_ID = new UUID(Long.MIN_VALUE, Long.MIN_VALUE);
     private static final UUID LAST_ID = new UUID(Long.MAX_VALUE, Long.MAX_VALUE);
 
-    private static final int HEAD_BYTES = 320;
+    private static final int HEAD_BYTES = 352;
     private static final int PAGE_BYTES = 140;
 
     /** @param offset where the page's record is in the log */
@@ -39,6 +41,7 @@ final class StateTable {
 
     private final NavigableMap<QueuePartition, StoredHead> heads = new TreeMap<>(ORDER);
     private final Map<QueuePartition, NavigableMap<Long, StoredPage>> pages = new TreeMap<>(ORDER);
+    private final SequencedSet<QueuePartition> deletedTopics = new LinkedHashSet<>();
     private final Deque<Undo> uncommitted = new ArrayDeque<>();
     private int queueCount;
     private long heapBytes;
@@ -74,6 +77,11 @@ final class StateTable {
 
     NavigableMap<QueuePartition, StoredHead> heads(String queue, UUID topicId) {
         return between(queue, topicId, topicId);
+    }
+
+    /** Returns the keys of the {@link StateRecord.DeletedTopic} records, oldest first. */
+    SequencedSet<QueuePartition> deletedTopics() {
+        return Collections.unmodifiableSequencedSet(deletedTopics);
     }
 
     private NavigableMap<QueuePartition, StoredHead> between(String queue, UUID first, UUID last) {
@@ -174,9 +182,21 @@ final class StateTable {
     }
 
     private Undo apply(long offset, StateRecord record) {
-        return record instanceof StateRecord.Head head
-                ? applyHead(offset, head)
-                : applyPage(offset, (StateRecord.Page) record);
+        return switch (record) {
+            case StateRecord.Head head -> applyHead(offset, head);
+            case StateRecord.Page page -> applyPage(offset, page);
+            case StateRecord.DeletedTopic topic -> applyDeletedTopic(offset, topic);
+        };
+    }
+
+    private Undo applyDeletedTopic(long offset, StateRecord.DeletedTopic record) {
+        QueuePartition key = record.partition();
+        boolean existed = deletedTopics.remove(key);
+        if (record.exists()) {
+            deletedTopics.add(key);
+        }
+        heapBytes += ((record.exists() ? 1 : 0) - (existed ? 1 : 0)) * headBytes(key.queue());
+        return new Undo(offset, new StateRecord.DeletedTopic(key, existed), offset);
     }
 
     private Undo applyHead(long offset, StateRecord.Head record) {

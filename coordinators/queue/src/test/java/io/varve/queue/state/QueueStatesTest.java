@@ -212,6 +212,42 @@ class QueueStatesTest {
                 .isEqualTo(100);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"before the deletion", "before the sweep is stored", "after the sweep"})
+    void shouldBeginARecreatedTopicAtItsStartIfTheCoordinatorHasMoved(String when) {
+        UUID recreated = new UUID(7, 7);
+        open(OTHER_TOPIC);
+        states.settle();
+        if (!when.equals("before the deletion")) {
+            states.commits = when.equals("after the sweep");
+            states.topics(11, MAILS);
+            states.commits = true;
+        }
+        states.failOver(12, MAILS, recreated);
+
+        for (int partition = 0; partition < 2; partition++) {
+            var opened = states.get(open(new QueuePartition(QUEUE, recreated, partition), 1, 100, 2));
+            assertThat(opened.getHead().getEndOffset()).isEqualTo(LOG_START);
+        }
+        assertThat(states.get(open(FIRST, 1, 100, 2)).getHead().getEndOffset()).isEqualTo(100);
+    }
+
+    @Test
+    void shouldRememberOnlyTheLatestDeletedTopics() {
+        states = new TestStates(new QueueStates.Limits(1, 100, 512 << 10));
+        states.get(open(FIRST, 1, 100, 2));
+        states.get(open(OTHER_TOPIC, 1, 100, 2));
+        states.topics(11, BILLS);
+        states.topics(12);
+        var mails = new QueuePartition(QUEUE, MAILS, 0);
+        var bills = new QueuePartition(QUEUE, new UUID(7, 7), 0);
+
+        assertThat(states.compacted()).hasSize(1);
+        states.failOver(13, mails.topicId(), bills.topicId());
+        assertThat(states.get(open(mails, 1, 100, 2)).getHead().getEndOffset()).isEqualTo(100);
+        assertThat(states.get(open(bills, 1, 100, 2)).getHead().getEndOffset()).isEqualTo(LOG_START);
+    }
+
     // ---- reset and delete
 
     @Test
@@ -299,7 +335,10 @@ class QueueStatesTest {
 
         states.topics(11, BILLS);
 
-        assertThat(states.compacted()).extracting(StateRecord::partition).containsExactly(OTHER_TOPIC);
+        assertThat(states.compacted())
+                .filteredOn(record -> !(record instanceof StateRecord.DeletedTopic))
+                .extracting(StateRecord::partition)
+                .containsExactly(OTHER_TOPIC);
         assertThat(states.refusal(open(FIRST, 1, 0, 2)).getReason())
                 .isEqualTo(ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_ID);
     }
@@ -309,10 +348,10 @@ class QueueStatesTest {
         open(FIRST);
 
         states.failOver(9);
-        assertThat(states.compacted()).hasSize(1);
+        assertThat(states.compacted()).singleElement().isInstanceOf(StateRecord.Head.class);
 
         states.topics(12, BILLS);
-        assertThat(states.compacted()).isEmpty();
+        assertThat(states.compacted()).singleElement().isInstanceOf(StateRecord.DeletedTopic.class);
     }
 
     @Test
