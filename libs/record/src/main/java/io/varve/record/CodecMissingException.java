@@ -30,7 +30,7 @@ public final class CodecMissingException extends RuntimeException {
             root = root.getCause();
         }
         String words = "";
-        for (String part : String.valueOf(root.getMessage()).split(": |\n| \\[in thread")) {
+        for (String part : String.valueOf(root.getMessage()).split(": |\n| \\[in thread ")) {
             words = part.startsWith("/") || part.startsWith("\"") ? words : part;
         }
         return words;

@@ -26,12 +26,10 @@ class MissingCodecTest {
     void shouldSayWhatIsMissingAndTheWayOutWhenNativeCodeCannotBeLoaded(@TempDir Path directory) throws Exception {
         Path none = Files.createFile(directory.resolve("none"));
         List<String> said = said(none);
-        assertThat(said).hasSize(4);
-        assertThat(said.get(0)).startsWith("snappy cannot be used").contains(none + " (", "-Djava.io.tmpdir=");
-        assertThat(said.get(1)).startsWith("zstd cannot be used").contains(none + " (", "-Djava.io.tmpdir=");
+        assertThat(said).as("snappy and lz4 fall back to Java code").hasSize(2);
+        assertThat(said.get(0)).startsWith("zstd cannot be used").contains(none + " (", "-Djava.io.tmpdir=");
         // Also the second time, and for reading: a batch that nobody can read here is not taken for a damaged one.
-        assertThat(said.get(2)).startsWith("CodecMissingException snappy cannot be used");
-        assertThat(said.get(3)).startsWith("CodecMissingException zstd cannot be used");
+        assertThat(said.get(1)).isEqualTo("CodecMissingException " + said.get(0));
     }
 
     private static List<String> said(Path temporary) throws Exception {
