@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class QueueUsageTest {
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             consume t --exec true                             | --exec needs a queue
             consume t --queue q --concurrency 2               | --concurrency applies only to --exec
             consume t --queue q --exec true --concurrency 0   | from 1 to 1000, not 0

@@ -21,7 +21,7 @@ import picocli.CommandLine.ParseResult;
 
 class VarveCommandTest {
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             topc list                 | 'topc' is not a command of varve              | did you mean varve topic?
             topic lst                 | 'lst' is not a command of varve topic         | did you mean varve topic list?
             topic crate t             | 'crate' is not a command of varve topic       | did you mean varve topic create?
@@ -61,7 +61,7 @@ class VarveCommandTest {
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             produce t --acks 7              | INVALID_REQUIRED_ACKS | --acks must be 0, 1 or all, not '7'
             produce t v --from-file x       | USAGE | a VALUE cannot be combined with --from-file
             produce t v -f %v               | USAGE | a VALUE cannot be combined with --format

@@ -5,6 +5,7 @@ import io.varve.client.NewTopic;
 import io.varve.client.VarveClient;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.extension.AfterEachCallback;
@@ -80,7 +81,8 @@ final class VarveExtension implements BeforeEachCallback, AfterEachCallback, Par
     }
 
     private static Idle idle(ExtensionContext test) {
-        return test.getRoot().getStore(OURS).getOrComputeIfAbsent(Idle.class, key -> new Idle(), Idle.class);
+        return Objects.requireNonNull(
+                test.getRoot().getStore(OURS).getOrComputeIfAbsent(Idle.class, key -> new Idle(), Idle.class));
     }
 
     /** Nodes between two tests: never more clusters than tests have run at once. */

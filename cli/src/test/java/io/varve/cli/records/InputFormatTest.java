@@ -97,7 +97,7 @@ class InputFormatTest {
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             %H %h{%k=%v,}%v\\n | 1 ab\\n1 c=d,x\\n | record 1 | ends before the delimiter after %k
             %k\\t%v\\n  | a\\tb\\nc\\nd\\te\\n | record 2   | ends before the delimiter after %k
             %k\\t%v\\n  | a                  | record 1   | ends before the delimiter after %k
