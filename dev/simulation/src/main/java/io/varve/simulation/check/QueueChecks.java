@@ -135,6 +135,9 @@ final class QueueChecks implements QueueEvents {
         } catch (InvalidProtocolBufferException e) {
             throw new IllegalStateException("a coordinator wrote something other than a queue record", e);
         }
+        if (key.getPartition() < 0) {
+            return; // It only names a deleted topic.
+        }
         QueueHistory history = truth.history(
                 new QueuePartition(key.getQueue(), Uuids.fromBytes(key.getTopicId()), key.getPartition()));
         if (shard.deleted) { // Its coordinator has not heard of the deletion yet.
