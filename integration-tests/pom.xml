@@ -104,7 +104,7 @@
       <!-- It must match the SDK, and the instrumentation asks for an older one. -->
       <groupId>io.opentelemetry</groupId>
       <artifactId>opentelemetry-api-incubator</artifactId>
-      <version>${opentelemetry.version}-alpha</version>
+      <version>1.69.0-alpha</version>
       <scope>test</scope>
     </dependency>
     <dependency>

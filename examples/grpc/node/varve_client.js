@@ -4,7 +4,9 @@
 // VARVE_ADDRESS lists the nodes or load balancers, separated by commas. VARVE_CA enables TLS, and VARVE_USER adds a
 // login with VARVE_PASSWORD_FILE or VARVE_PASSWORD. A slow handler must be asynchronous, or pings and renewals stop.
 const fs = require("node:fs");
+const { isIP } = require("node:net");
 const { setTimeout: sleep } = require("node:timers/promises");
+const { checkServerIdentity } = require("node:tls");
 const { promisify } = require("node:util");
 const grpc = require("@grpc/grpc-js");
 const loader = require("@grpc/proto-loader");
@@ -44,9 +46,10 @@ function stopOnSignal() {
   return controller.signal;
 }
 
-function credentials({ VARVE_CA, VARVE_USER, VARVE_PASSWORD_FILE: file, VARVE_PASSWORD = "" }) {
+function credentials(host, { VARVE_CA, VARVE_USER, VARVE_PASSWORD_FILE: file, VARVE_PASSWORD = "" }) {
   if (!VARVE_CA) return grpc.credentials.createInsecure();
-  const tls = grpc.credentials.createSsl(fs.readFileSync(VARVE_CA));
+  const verify = { checkServerIdentity: (_, certificate) => checkServerIdentity(host, certificate) };
+  const tls = grpc.credentials.createSsl(fs.readFileSync(VARVE_CA), null, null, verify);
   if (!VARVE_USER) return tls;
   const password = file ? fs.readFileSync(file, "utf8").split(/\r?\n/)[0] : VARVE_PASSWORD;
   const headers = new grpc.Metadata();
@@ -103,7 +106,10 @@ class Connection {
   /** A frozen node still accepts connections, so this checks that the node answers. */
   #connect(address) {
     const options = { ...OPTIONS, "grpc.enable_http_proxy": LOOPBACK.test(address) ? 0 : 1 };
-    this.#stub = new this.#Service(address, credentials(process.env), options);
+    const host = address.replace(/^\w+:\/\/\/|:\d+$|[[\]]/g, "");
+    // gRPC would send an IP address as the TLS server name, which Node.js refuses. The certificate must still have it.
+    if (isIP(host)) options["grpc.ssl_target_name_override"] = "varve.invalid";
+    this.#stub = new this.#Service(address, credentials(host, process.env), options);
     const request = promisify(this.#stub.makeUnaryRequest).bind(this.#stub);
     return request("/grpc.health.v1.Health/Check", Buffer.from, Buffer.from, "", { deadline: Date.now() + CONNECT_MS });
   }
