@@ -88,6 +88,12 @@ final class MetaStateMachine extends BaseStateMachine {
     /** Called when a complete snapshot has arrived, before Ratis drops the log that it replaces. */
     @Override
     public void pause() {
+        if (getLifeCycleState() == LifeCycle.State.PAUSED) {
+            // Ratis has failed after the previous call, and never resumes. A new voter starts from the kept snapshot.
+            var failure = new IOException("the previous snapshot from the leader could not be installed");
+            listeners.fatal(failure);
+            throw new UncheckedIOException(failure);
+        }
         try {
             storage.keepReceived();
         } catch (IOException e) {
