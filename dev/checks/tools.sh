@@ -11,7 +11,7 @@ need_tools() { # TOOL...
         command -v javac > /dev/null || packages+=(openjdk-25-jdk-headless)
         command -v mvn > /dev/null || packages+=(maven)
         ;;
-      npm) command -v npx > /dev/null || packages+=(npm) ;;
+      npm) from_conda_forge nodejs npx nodejs=26 ;;
       go) command -v gofmt > /dev/null || packages+=(golang-go) ;;
       browser) packages+=(chromium chromium-driver fonts-dejavu-core) ;;
       loop-devices) packages+=(e2fsprogs util-linux mount) ;;
