@@ -12,6 +12,7 @@ import io.varve.client.Listed;
 import io.varve.client.MirrorLink;
 import io.varve.client.QueueListing;
 import io.varve.client.Start;
+import io.varve.client.TopicConfigChange;
 import io.varve.client.TopicListing;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
@@ -253,6 +254,12 @@ public final class VarveServer implements AutoCloseable {
         }
         for (TopicListing topic : admin.listTopics().join()) {
             if (!inUse || isMirror(topic.name(), links)) {
+                if (holdsSchemas(admin, topic)) { // The registry's topic cannot be deleted.
+                    admin.configs()
+                            .alterTopicConfigs(
+                                    TopicConfigChange.of(topic.name()).set("schema.registry", "none"))
+                            .join();
+                }
                 admin.deleteTopic(topic.name()).join();
             }
         }
@@ -264,6 +271,11 @@ public final class VarveServer implements AutoCloseable {
             MqttReset.restoreDefaultRoute(admin);
         }
         return !inUse;
+    }
+
+    private static boolean holdsSchemas(Admin admin, TopicListing topic) {
+        return admin.describeTopic(topic.name()).join().configs().stream()
+                .anyMatch(config -> config.name().equals("schema.registry") && !config.isDefault());
     }
 
     /** A link cannot be deleted before its mirror topics. */
@@ -284,8 +296,7 @@ public final class VarveServer implements AutoCloseable {
         Admin admin = client().admin();
         Map<TopicPartition, Long> ends = new HashMap<>();
         for (TopicListing topic : admin.listTopics().join()) {
-            boolean holdsSchemas = admin.describeTopic(topic.name()).join().configs().stream()
-                    .anyMatch(config -> config.name().equals("schema.registry") && !config.isDefault());
+            boolean holdsSchemas = holdsSchemas(admin, topic);
             for (int partition = 0; partition < topic.partitions() && !holdsSchemas; partition++) {
                 ends.put(TopicPartition.of(topic.name(), partition), Long.MAX_VALUE);
             }
