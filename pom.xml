@@ -100,6 +100,8 @@
     <archunit.version>1.5.1</archunit.version>
     <kafka.version>4.3.2</kafka.version>
     <opentelemetry-instrumentation.version>2.34.0-alpha</opentelemetry-instrumentation.version>
+    <!-- That instrumentation does not work with a later API. -->
+    <opentelemetry-instrumented.version>1.68.0</opentelemetry-instrumented.version>
     <yammer-metrics.version>2.2.0</yammer-metrics.version>
     <hivemq.version>1.4.2</hivemq.version>
     <paho.version>1.2.5</paho.version>

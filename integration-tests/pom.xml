@@ -85,26 +85,19 @@
     <dependency>
       <groupId>io.opentelemetry</groupId>
       <artifactId>opentelemetry-api</artifactId>
-      <version>${opentelemetry.version}</version>
+      <version>${opentelemetry-instrumented.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.opentelemetry</groupId>
       <artifactId>opentelemetry-sdk-testing</artifactId>
-      <version>${opentelemetry.version}</version>
+      <version>${opentelemetry-instrumented.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.opentelemetry.instrumentation</groupId>
       <artifactId>opentelemetry-kafka-clients-2.6</artifactId>
       <version>${opentelemetry-instrumentation.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <!-- It must match the SDK, and the instrumentation asks for an older one. -->
-      <groupId>io.opentelemetry</groupId>
-      <artifactId>opentelemetry-api-incubator</artifactId>
-      <version>1.69.0-alpha</version>
       <scope>test</scope>
     </dependency>
     <dependency>
