@@ -107,7 +107,8 @@ class Connection {
   #connect(address) {
     const options = { ...OPTIONS, "grpc.enable_http_proxy": LOOPBACK.test(address) ? 0 : 1 };
     const host = address.replace(/^\w+:\/\/\/|:\d+$|[[\]]/g, "");
-    // gRPC would send an IP address as the TLS server name, which Node.js refuses. The certificate must still have it.
+    // gRPC would send an IP address as the TLS server name, which Node.js refuses. This sends a placeholder,
+    // and credentials() checks the certificate against the real address.
     if (isIP(host)) options["grpc.ssl_target_name_override"] = "varve.invalid";
     this.#stub = new this.#Service(address, credentials(host, process.env), options);
     const request = promisify(this.#stub.makeUnaryRequest).bind(this.#stub);

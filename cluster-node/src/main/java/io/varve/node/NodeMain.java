@@ -44,7 +44,7 @@ public final class NodeMain implements Runnable {
         System.exit(exitCode);
     }
 
-    /** Recognizes the usual command line, which skips picocli. Its classes load slowly, because their format is too old for a CDS archive. */
+    /** Recognizes the usual command line, which skips picocli. Its classes load slowly, because their format is too old for the start-up cache. */
     private static boolean isPlainRun(String[] args) {
         return args.length == 3
                 && args[0].equals("run")

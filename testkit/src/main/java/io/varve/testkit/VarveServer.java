@@ -254,7 +254,7 @@ public final class VarveServer implements AutoCloseable {
         }
         for (TopicListing topic : admin.listTopics().join()) {
             if (!inUse || isMirror(topic.name(), links)) {
-                if (holdsSchemas(admin, topic)) { // The registry's topic cannot be deleted.
+                if (holdsSchemas(admin, topic)) { // Nodes refuse to delete it while it is the registry.
                     admin.configs()
                             .alterTopicConfigs(
                                     TopicConfigChange.of(topic.name()).set("schema.registry", "none"))

@@ -322,7 +322,7 @@ public final class QueueStates implements StateMachine {
         return new StoredHead(head, nextOffset, topics.version(), null);
     }
 
-    /** For a topic without a head, returns whether the queue has read an earlier one of its name, which the sweep may not have reached yet (Q20). */
+    /** Returns whether the queue has read an earlier topic of this name, swept or not (Q20). The new topic must have no head yet. */
     private boolean isRecreated(QueuePartition partition) {
         UUID name = nameHash(partition);
         return requireTopic(partition).isNewFrom(0)
@@ -390,10 +390,10 @@ public final class QueueStates implements StateMachine {
 
     /** Replaces the heads of deleted topics with their names (Q20), or else deletes void pages, and runs again until it finds nothing. */
     private Step<Done> sweep() {
-        Set<StateRecord> heads = new LinkedHashSet<>();
+        Set<StateRecord> changes = new LinkedHashSet<>();
         table.deletedTopics().stream()
                 .limit(Math.max(0, table.deletedTopics().size() - limits.queues()))
-                .forEach(oldest -> heads.add(new StateRecord.DeletedTopic(oldest, false)));
+                .forEach(oldest -> changes.add(new StateRecord.DeletedTopic(oldest, false)));
         awaitsTopics = false;
         table.heads().forEach((partition, stored) -> {
             if (topics.topic(partition.topicId()) != null) {
@@ -401,17 +401,17 @@ public final class QueueStates implements StateMachine {
             }
             if (topics.version() <= stored.metadataIndex()) {
                 awaitsTopics = true;
-            } else if (heads.size() < SWEEP_RECORDS) {
+            } else if (changes.size() < SWEEP_RECORDS) {
                 if (stored.nameHash() != null) { // It goes first, because only a part of the step may be stored.
-                    heads.add(new StateRecord.DeletedTopic(
+                    changes.add(new StateRecord.DeletedTopic(
                             StateRecord.DeletedTopic.of(partition.queue(), stored.nameHash()), true));
                 }
-                heads.add(new StateRecord.Head(partition, null));
+                changes.add(new StateRecord.Head(partition, null));
             }
         });
-        List<StateRecord> tombstones = heads.isEmpty() ? table.voidPages(SWEEP_RECORDS) : List.copyOf(heads);
-        return new Step<>(tombstones, Done.DONE, true, false, committed -> {
-            if (committed && !tombstones.isEmpty()) {
+        List<StateRecord> records = changes.isEmpty() ? table.voidPages(SWEEP_RECORDS) : List.copyOf(changes);
+        return new Step<>(records, Done.DONE, true, false, committed -> {
+            if (committed && !records.isEmpty()) {
                 scheduleSweep();
             }
         });
