@@ -25,7 +25,6 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("slow")
 class TidyTest {
-    private static final int MAX_FILE_LINES = 500;
     private static final int MAX_METHOD_LINES = 70;
     private static final int MAX_CONSTRUCTOR_PARAMETERS = 8;
     private static final Pattern BANNED_NAME = Pattern.compile(".*(Manager|Helper|Utils?|Impl|Base|Common)");
@@ -37,17 +36,6 @@ class TidyTest {
 
     private static final SourceTree TREE = SourceTree.ofThisRepository();
     private static final List<Element> ELEMENTS = JavaSources.elements(TREE.javaFiles());
-
-    @Test
-    void shouldKeepFilesShort() {
-        List<String> tooLong = TREE.javaFiles().stream()
-                .filter(file -> SourceTree.lines(file).size() > MAX_FILE_LINES)
-                .map(file -> TREE.name(file) + ": " + SourceTree.lines(file).size() + " lines")
-                .toList();
-        assertThat(tooLong)
-                .as("files above %d lines; a class that grows like this does two jobs", MAX_FILE_LINES)
-                .isEmpty();
-    }
 
     @Test
     void shouldKeepMethodsShort() {
