@@ -69,7 +69,9 @@ class PackagesIT {
         assertThat(runAsSomebody("varve consume new && varve local down")).startsWith("hello\n");
 
         runAsSomebody("test -d .local/share/varve/node-3");
-        runAsSomebody("timeout 240 bash -c 'until ls .cache/varve/classes-*/node-*.aot; do sleep 0.5; done'");
+        // The training has its own time limits, and renames or removes its directory when it ends.
+        runAsSomebody("while test -d .cache/varve/classes-*.new; do sleep 0.5; done");
+        runAsSomebody("ls .cache/varve/classes-*/node-*.aot");
         runAsSomebody("tar xzf /data.tar.gz && varve local up --dir old");
         assertThat(runAsSomebody("varve consume old -b localhost:7171 | sort -n | tr '\\n' ' ' | sha256sum"))
                 .isEqualTo(run("seq 1000 | tr '\\n' ' ' | sha256sum"));
