@@ -3,7 +3,6 @@ package io.varve.replication.replica;
 
 import io.varve.replication.DamageException;
 import io.varve.replication.RejectReason;
-import io.varve.replication.Role;
 import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
@@ -24,8 +23,9 @@ public final class FoundDamage {
     private static final long RESIGN_NANOS = 3_000_000_000L;
 
     private final String partition;
-    private final RoleState current;
+    private final int self;
     private final ReplicaLog log;
+    private @Nullable PartitionState state;
     private @Nullable NodeRegistry members;
     private @Nullable String detail;
     private @Nullable List<Hole> blockedBy; // the known holes when a replay or a truncation last failed
@@ -33,18 +33,24 @@ public final class FoundDamage {
     private int stuckEpoch; // the leader epoch that has been unable to continue since stuckNanos, or 0
     private long stuckNanos;
 
-    FoundDamage(String partition, RoleState current, ReplicaLog log) {
+    FoundDamage(String partition, int self, ReplicaLog log) {
         this.partition = partition;
-        this.current = current;
+        this.self = self;
         this.log = log;
+    }
+
+    void onMetadata(PartitionState next) {
+        state = next;
     }
 
     void onMembers(NodeRegistry registry) {
         members = registry;
     }
 
+    /** Called when a read or the scrub has found corruption in data that was durable. It throws as {@link #stopIfReplaceable} does. */
     void found(String what) {
         detail = what;
+        stopIfReplaceable();
     }
 
     /** Returns whether the feature level lets this node patch the log. */
@@ -68,8 +74,6 @@ public final class FoundDamage {
 
     /** H10: when such a replica joins the ISR, its reassignment may remove the last copy of what its holes lack. */
     private boolean isBeingAdded() {
-        PartitionState state = current.metadata;
-        int self = current.settings.nodeId();
         return state != null
                 && state.assignment().added().contains(self)
                 && !state.isr().contains(self)
@@ -78,19 +82,16 @@ public final class FoundDamage {
 
     /** Returns whether another member of the ISR or the ELR is on an eligible node. */
     public boolean hasOtherCopy() {
-        PartitionState state = current.metadata;
         return state != null && (hasOther(state.isr()) || hasOther(state.elr()));
     }
 
     private boolean hasOther(List<Integer> nodes) {
         NodeRegistry registry = members;
-        return registry != null
-                && nodes.stream().anyMatch(node -> node != current.settings.nodeId() && registry.isEligible(node));
+        return registry != null && nodes.stream().anyMatch(node -> node != self && registry.isEligible(node));
     }
 
     /** Returns whether a wrong checksum must fail a replay. Without any source of a repair, a doubtful state is more useful than none. */
     public boolean checksProducers() {
-        PartitionState state = current.metadata;
         return hasOtherCopy()
                 || (isRepairable() && state != null && state.replicas().size() > 1);
     }
@@ -104,10 +105,10 @@ public final class FoundDamage {
     }
 
     /** Notes that damage has failed a replay or a truncation. */
-    void blocked(String what) {
-        found(what);
+    void blocked(String what, long nowNanos) {
+        detail = what;
         blockedBy = log.holes();
-        blockedNanos = current.nowNanos;
+        blockedNanos = nowNanos;
     }
 
     void unblocked() {
@@ -119,44 +120,41 @@ public final class FoundDamage {
     }
 
     /** Returns whether a truncation may start. It must not wait for a repair, because it may remove a hole that no donor has any more. */
-    boolean hasPaused() {
-        return blockedBy == null || current.nowNanos - blockedNanos >= RETRY_MIN_NANOS;
+    boolean hasPaused(long nowNanos) {
+        return blockedBy == null || nowNanos - blockedNanos >= RETRY_MIN_NANOS;
     }
 
     /** Returns whether a replay may start. After a failure, it waits for the holes to change. */
-    boolean mayRetry() {
+    boolean mayRetry(long nowNanos) {
         if (blockedBy == null) {
             return true;
         }
-        long waited = current.nowNanos - blockedNanos;
-        return hasPaused() && (!log.holes().equals(blockedBy) || (blockedBy.isEmpty() && waited >= RETRY_MAX_NANOS));
+        long waited = nowNanos - blockedNanos;
+        return hasPaused(nowNanos)
+                && (!log.holes().equals(blockedBy) || (blockedBy.isEmpty() && waited >= RETRY_MAX_NANOS));
     }
 
-    /** Returns whether this leader cannot start (H8), or has a hole that may keep its followers from committing (H7). */
-    boolean isStuck() {
-        if (current.leader == null) {
-            return current.role == Role.STARTING && isBlocked();
-        }
+    boolean hasHoleAbove(long offset) {
         List<Hole> holes = log.holes();
-        return !holes.isEmpty() && holes.get(holes.size() - 1).endOffset() > current.leader.highWatermark();
+        return !holes.isEmpty() && holes.getLast().endOffset() > offset;
     }
 
-    /** Returns whether this leader has been stuck for too long, and another replica can lead. */
-    boolean mustResign() {
-        if (!isStuck()) {
+    /** Returns whether this leader has been stuck for too long, and another replica can lead (H7, H8). */
+    boolean mustResign(boolean isStuck, long nowNanos) {
+        if (!isStuck || state == null) {
             stuckEpoch = 0;
             return false;
         }
-        if (stuckEpoch != current.leaderEpoch()) {
-            stuckEpoch = current.leaderEpoch();
-            stuckNanos = current.nowNanos;
+        if (stuckEpoch != state.leaderEpoch()) {
+            stuckEpoch = state.leaderEpoch();
+            stuckNanos = nowNanos;
         }
-        return current.nowNanos - stuckNanos >= RESIGN_NANOS && hasOtherCopy();
+        return nowNanos - stuckNanos >= RESIGN_NANOS && hasOtherCopy();
     }
 
     /** Returns whether a resignation must also leave the ELR, from which this replica would be elected again for its longer log (H9). */
     boolean isAloneInIsr() {
-        return current.metadata != null && !hasOther(current.metadata.isr());
+        return state != null && !hasOther(state.isr());
     }
 
     /** Returns the description of the damage, or the given text if there is none. */

@@ -58,10 +58,6 @@ final class PendingResignation {
         }
     }
 
-    boolean hasResigned() {
-        return reason != null;
-    }
-
     boolean isUnconfirmed() {
         return unconfirmed != null;
     }

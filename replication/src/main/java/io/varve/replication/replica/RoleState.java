@@ -2,91 +2,96 @@
 package io.varve.replication.replica;
 
 import io.varve.replication.RejectReason;
-import io.varve.replication.ReplicaSettings;
 import io.varve.replication.Role;
-import io.varve.replication.follower.Follower;
 import io.varve.replication.leader.Leader;
-import io.varve.replication.protocol.PartitionState;
-import org.jspecify.annotations.Nullable;
 
 /**
- * A replica's current role, and the metadata, settings and time that it is based on. {@link Roles} changes the role when the metadata
- * changes, and {@link LogFailures} when the log fails. <i>Confined to the partition loop.</i>
+ * The state of a replica, with the data that exists only in that state. {@link Replica} makes every transition in one method.
+ *
+ * <pre>
+ * from                to             when
+ * any running state   Idle           the metadata has a new leader epoch without a leader
+ *                     Following      it has one with another leader
+ *                     Starting       it has one with this replica as the leader
+ * Starting            Starting       it takes the next step with the remote log of a tiered partition
+ *                     Leading        the log is open and truncated, and its producer state is known
+ * Leading             Deposed        a follower reports a higher leader epoch
+ * Starting, Leading   Resigned       the log has failed, or a hole has blocked the leader for too long
+ * any running state   Failed         an invariant is violated, or the log is damaged and must be replaced
+ * any other state     Closed         the node shuts down, or the replica is deleted
+ * </pre>
+ *
+ * <p>Only new metadata ends Deposed and Resigned, so a replica never leads twice in one epoch.
  */
-final class RoleState {
-    ReplicaSettings settings;
-    Role role = Role.IDLE;
+sealed interface RoleState {
+    /** The partition has no leader, or no metadata has arrived yet. */
+    record Idle() implements RoleState {}
 
-    @Nullable
-    Leader leader; // null unless the role is LEADING
+    /** Another node is the leader. */
+    record Following() implements RoleState {}
 
-    @Nullable
-    PartitionState metadata;
+    /** The metadata names this replica as the leader, and it prepares its log. */
+    record Starting(Remote remote) implements RoleState {}
 
-    String problem = "";
-    long nowNanos;
-
-    RoleState(ReplicaSettings settings) {
-        this.settings = settings;
+    /** How far a starting leader is with its remote log. */
+    enum Remote {
+        /** The remote log is not open yet, or the partition has none. */
+        UNOPENED,
+        /** After an unclean election, the leader waits to learn whether the object store has records that its log lacks (O5). */
+        RECONCILING,
+        /** The leader may start, after the reset of its log if the object store has called for one. */
+        READY
     }
 
-    /** Advances the time. The log's completions carry no time, so they use that of the last event. */
-    void advanceTime(long now) {
-        if (now - nowNanos > 0) {
-            nowNanos = now;
-        }
+    /** The replica accepts appends. Each leader epoch has its own {@link Leader}. */
+    record Leading(Leader leader) implements RoleState {}
+
+    /** A follower knows a higher leader epoch, which has not reached this node yet. */
+    record Deposed(int knownEpoch) implements RoleState {}
+
+    /**
+     * The replica has given up its leader epoch.
+     *
+     * @param recordsLost whether the controller must assume that it lacks acknowledged records
+     */
+    record Resigned(RejectReason reason, String detail, boolean recordsLost) implements RoleState {}
+
+    /** A state in which the replica ignores the completions of its log, and rejects every append and message. */
+    sealed interface Stopped extends RoleState {
+        String why();
     }
 
-    void endLeader(Follower follower, RejectReason reason, String why) {
-        Leader ended = leader;
-        if (ended != null) {
-            ended.stop(reason, why);
-            leader = null;
-            follower.takeOver(ended.highWatermark());
-        }
-    }
+    /** The replica is broken. It still follows the metadata, to resign from every epoch that it is elected for. */
+    record Failed(RejectReason reason, String why) implements Stopped {}
 
-    boolean isRunning() {
-        return role != Role.FAILED && role != Role.CLOSED;
-    }
+    record Closed(String why) implements Stopped {}
 
-    /** Returns the error for an append or a read while the replica is not the leader. */
-    RejectReason refusal() {
-        return switch (role) {
-            case STARTING -> RejectReason.LEADER_NOT_AVAILABLE;
-            case FAILED -> RejectReason.KAFKA_STORAGE_ERROR;
-            case CLOSED -> RejectReason.NETWORK_EXCEPTION;
-            default -> RejectReason.NOT_LEADER_OR_FOLLOWER;
+    /** Returns whether the table above has this transition. */
+    default boolean mayBecome(RoleState next) {
+        return switch (next) {
+            case Idle _, Following _, Failed _ -> !(this instanceof Stopped);
+            case Starting(Remote step) ->
+                step == Remote.UNOPENED
+                        ? !(this instanceof Stopped)
+                        : this instanceof Starting(Remote before) && before.compareTo(step) < 0;
+            case Leading _ -> this instanceof Starting(Remote step) && step != Remote.RECONCILING;
+            case Deposed _ -> this instanceof Leading;
+            case Resigned _ -> this instanceof Starting || this instanceof Leading;
+            case Closed _ -> !(this instanceof Closed);
         };
     }
 
-    /** Returns why the replica is not the leader, for the message of a rejection. */
-    String whyNotLeading() {
-        if (role == Role.STARTING) {
-            return problem.equals(RemoteStart.WAITING) ? problem : "its leader is starting";
-        }
-        if (!problem.isEmpty()) {
-            return problem;
-        }
-        return metadata == null ? "this node is not the leader" : why(metadata);
-    }
-
-    String why(PartitionState now) {
-        if (now.leader() == 0) {
-            return "there is no leader in epoch " + now.leaderEpoch();
-        }
-        return now.leader() == settings.nodeId()
-                ? "leader epoch " + now.leaderEpoch() + (role == Role.DEPOSED ? " has ended" : " is starting")
-                : "node " + now.leader() + " is the leader in epoch " + now.leaderEpoch();
-    }
-
-    int leaderEpoch() {
-        PartitionState now = metadata;
-        return now == null ? 0 : now.leaderEpoch();
-    }
-
-    int partitionEpoch() {
-        PartitionState now = metadata;
-        return now == null ? -1 : now.partitionEpoch();
+    /** Returns the name of this state outside the replica. */
+    default Role role() {
+        return switch (this) {
+            case Leading _ -> Role.LEADING;
+            case Following _ -> Role.FOLLOWING;
+            case Idle _ -> Role.IDLE;
+            case Starting _ -> Role.STARTING;
+            case Deposed _ -> Role.DEPOSED;
+            case Resigned _ -> Role.RESIGNED;
+            case Failed _ -> Role.FAILED;
+            case Closed _ -> Role.CLOSED;
+        };
     }
 }

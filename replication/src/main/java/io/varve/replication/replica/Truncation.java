@@ -11,13 +11,23 @@ import io.varve.storage.EpochEntry;
 import io.varve.storage.LogException;
 import java.nio.ByteBuffer;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Performs the truncation or reset that the follower requests (P10). It changes the log, then stores the producer state from the leader or
  * replays the remaining log, and finally notifies the follower. <i>Confined to the partition loop.</i>
  */
 final class Truncation {
+    /** The last step that the due truncation has taken. */
+    private enum Progress {
+        NONE,
+        /** The log is truncated, and only the producer state remains. */
+        LOG_CHANGED,
+        /** The producer state that the leader has sent is on disk. */
+        PRODUCERS_STORED,
+        /** The replay has met a hole, so the replica follows without its producer state (H8). */
+        REPLAY_BLOCKED
+    }
+
     private final String name;
     private final ReplicaLog log;
     private final KnownProducers producers;
@@ -25,9 +35,7 @@ final class Truncation {
     private final LogWork work;
     private final LogWork.Failure onChangeFailed;
     private final Runnable nextStep;
-    private @Nullable TruncationRequest started; // set once the log is truncated and only the producer state remains
-    private boolean producersStored;
-    private boolean isReplayBlocked;
+    private Progress progress = Progress.NONE;
 
     /** @param nextStep starts the replica's next step */
     Truncation(
@@ -53,7 +61,7 @@ final class Truncation {
 
     /** Cancels the truncation, unless it has started. */
     void cancel() {
-        if (isDue() && started == null && !work.isBusy()) {
+        if (isDue() && progress == Progress.NONE && !work.isBusy()) {
             follower.truncationCancelled();
         }
     }
@@ -64,37 +72,38 @@ final class Truncation {
         if (request == null) {
             return;
         }
-        ByteBuffer shipped = producersStored || request.reset() ? null : request.producers();
-        if (started == null) {
+        ByteBuffer shipped = progress == Progress.LOG_CHANGED && !request.reset() ? request.producers() : null;
+        if (progress == Progress.NONE) {
             apply(request);
         } else if (shipped != null && follower.isTruncating()) {
             storeProducers(shipped);
-        } else if (!producers.areValid() && follower.isTruncating() && !isReplayBlocked) {
+        } else if (!producers.areValid() && follower.isTruncating() && !skipsReplay()) {
             // Replaying now saves the time at a failover.
             work.replayProducers(producers::replayed, this::onReplayFailed);
         } else {
-            isReplayBlocked = false;
-            started = null;
-            producersStored = false;
+            progress = Progress.NONE;
             follower.truncationDone();
             nextStep.run();
         }
     }
 
     private void onReplayFailed(String operation, LogException.Kind kind, String detail) {
-        isReplayBlocked = kind == LogException.Kind.DAMAGED;
+        if (kind == LogException.Kind.DAMAGED) {
+            progress = Progress.REPLAY_BLOCKED;
+        }
         onChangeFailed.failed(operation, kind, detail);
     }
 
-    /** Returns whether the next step only ends the truncation, so that the replica follows without its producer state (H8). */
+    /** Returns whether the next step only ends the truncation. */
     boolean skipsReplay() {
-        return isReplayBlocked;
+        return progress == Progress.REPLAY_BLOCKED;
     }
 
     private void apply(TruncationRequest request) {
         if (request.reset()) {
             producers.lost(); // I18: the log keeps its records until the reset is done.
-            boolean keepsOld = follower.diskFull() == null; // H10, H16
+            // The old log may have the last copy of a batch (H10), but a full disk needs its space more (H16).
+            boolean keepsOld = follower.diskFull() == null;
             work.resetTo(request.toOffset(), request.producers(), keepsOld, end -> applied(request), onChangeFailed);
         } else if (request.toOffset() < log.stagedEndOffset() || hasEpochFrom(request.toOffset())) {
             if (request.toOffset() < log.stagedEndOffset()) {
@@ -102,7 +111,7 @@ final class Truncation {
             }
             work.truncateTo(request.toOffset(), end -> applied(request), onChangeFailed);
         } else {
-            started = request;
+            progress = Progress.LOG_CHANGED;
             nextStep.run();
         }
     }
@@ -113,7 +122,7 @@ final class Truncation {
     }
 
     private void applied(TruncationRequest request) {
-        started = request;
+        progress = Progress.LOG_CHANGED;
         if (request.reset()) {
             ByteBuffer stored = request.producers();
             producers.replayed(stored == null ? new ProducerStates() : ProducerStates.decode(stored));
@@ -129,6 +138,6 @@ final class Truncation {
                             + log.logStartOffset() + " to " + log.stagedEndOffset());
         }
         producers.shipped(encoded);
-        work.keepProducers(encoded, start -> producersStored = true, onChangeFailed);
+        work.keepProducers(encoded, _ -> progress = Progress.PRODUCERS_STORED, onChangeFailed);
     }
 }

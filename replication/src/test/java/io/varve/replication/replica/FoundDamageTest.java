@@ -6,10 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.replication.DamageException;
 import io.varve.replication.MemoryLog;
-import io.varve.replication.ReplicaSettings;
 import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
-import io.varve.storage.Durability;
 import io.varve.storage.Hole;
 import java.util.List;
 import java.util.OptionalLong;
@@ -29,12 +27,12 @@ class FoundDamageTest {
 
     /** Returns the state of node 1, which follows node 2. */
     private static FoundDamage withHole(List<Integer> added, List<Integer> isr) {
-        RoleState state = new RoleState(new ReplicaSettings(1, Durability.FLUSHED, false, 1 << 20, 1 << 20));
-        state.metadata = new PartitionState(
+        PartitionState state = new PartitionState(
                 2, 1, 1, new PartitionState.Assignment(List.of(2, 1), added, 0), isr, List.of(), 1, 0);
         MemoryLog log = new MemoryLog();
         log.holes.add(new Hole(3, 5, "a wrong checksum"));
-        FoundDamage damage = new FoundDamage("orders-0", state, log);
+        FoundDamage damage = new FoundDamage("orders-0", 1, log);
+        damage.onMetadata(state);
         damage.onMembers(new RepairingNodes());
         return damage;
     }

@@ -146,6 +146,31 @@ class LeadingTest {
     }
 
     @Test
+    void shouldReportNoProblemOnceItLeadsALogThatWasReopenedAfterItsElection() {
+        try (ReplicaRig rig = new ReplicaRig(2)) {
+            rig.metadata(1, 1);
+            fail(rig, LogException.Kind.DISK_FULL);
+            rig.metadata(2, 2);
+            assertThat(rig.replica.detail()).startsWith("its log has failed");
+            rig.tick(SECOND);
+            rig.settle();
+            assertThat(rig.replica.role()).isEqualTo(Role.LEADING);
+            assertThat(rig.replica.detail()).isEmpty();
+        }
+    }
+
+    @Test
+    void shouldNotLeadAgainInTheEpochThatItHasResignedFrom() {
+        try (ReplicaRig rig = leadingAlone()) {
+            fail(rig, LogException.Kind.DISK_FULL);
+            rig.settle();
+            rig.metadata(ReplicaRig.state(2, 1, 2, ALONE));
+            rig.settle();
+            assertThat(rig.replica.role()).isEqualTo(Role.RESIGNED);
+        }
+    }
+
+    @Test
     void shouldReplayBeforeItLeadsALogThatItDoesNotKnow() { // P41
         MemoryLog log = new MemoryLog();
         log.stage(ReplicaRig.batch(0, 1, 3));
