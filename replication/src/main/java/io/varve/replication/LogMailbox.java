@@ -47,7 +47,6 @@ final class LogMailbox implements LogListener, Runnable {
         posted.set(false); // Cleared before the reads, so that later progress posts a new event.
         long flushed = flushedEndOffset;
         long written = writtenEndOffset;
-        shell.replica.logProgressed(written, flushed);
-        loop.touched(shell);
+        shell.logProgressed(written, flushed);
     }
 }

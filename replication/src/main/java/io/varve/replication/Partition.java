@@ -265,8 +265,7 @@ public final class Partition {
 
     /** Finds the given offset with the leader epoch of the record before it, with which a reader can detect a later truncation (P32). */
     public CompletableFuture<OffsetAnswer> epochBefore(long offset) {
-        return ask(() -> new OffsetAnswer.Found(
-                offset, OffsetAnswer.NO_TIMESTAMP, shell.readers().tiers().epochBefore(offset)));
+        return ask(() -> new OffsetAnswer.Found(offset, OffsetAnswer.NO_TIMESTAMP, shell.tiers.epochBefore(offset)));
     }
 
     /**
@@ -311,7 +310,7 @@ public final class Partition {
      */
     public CompletableFuture<Long> maintain(Ages ages) {
         CompletableFuture<Long> start = new CompletableFuture<>();
-        loop.post(() -> shell.upkeep().maintain(ages, PRODUCER_EXPIRY.toMillis(), start));
+        loop.post(() -> shell.maintain(ages, PRODUCER_EXPIRY.toMillis(), start));
         return start;
     }
 
@@ -320,8 +319,7 @@ public final class Partition {
      * empty if none is missing, or while the replica does not know its producer state.
      */
     public CompletableFuture<Optional<MissingSnapshots.Added>> addMissingSnapshot(long fromOffset) {
-        return ask(() -> shell.upkeep().addMissingSnapshot(shell.producers, fromOffset))
-                .thenCompose(Function.identity());
+        return ask(() -> shell.addMissingSnapshot(fromOffset)).thenCompose(Function.identity());
     }
 
     /** Whether the replica leads in this epoch, and its published high watermark is the end of the committed records (P17, I12). */
@@ -381,7 +379,7 @@ public final class Partition {
 
     /** Returns what a compaction pass may rely on, on a leader or a follower (T19). It is empty while the producer state is unknown. */
     public CompletableFuture<Optional<StableLog>> stableLog() {
-        return ask(() -> shell.upkeep().stableLog());
+        return ask(() -> shell.stableLog());
     }
 
     /** Reports that compaction has removed all aborted records below {@code offset}, so that their ranges can be dropped (T18). */

@@ -44,7 +44,8 @@ public final class ReplicaRepair {
      * or this log has it in the same leader epoch: after a restart, the high watermark may be stale. */
     public CompletableFuture<Optional<ProducerSnapshot>> donateProducers(long offset, int leaderEpoch) {
         PartitionLog log = shell.tiers.log();
-        boolean hasSamePrefix = offset < log.writtenEndOffset() && log.epochAt(offset) == leaderEpoch; // I5
+        // Two logs that have the same epoch at an offset agree up to it, committed or not (I5).
+        boolean hasSamePrefix = offset < log.writtenEndOffset() && log.epochAt(offset) == leaderEpoch;
         if (offset > shell.publishedHighWatermark() && !hasSamePrefix) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
@@ -68,17 +69,12 @@ public final class ReplicaRepair {
 
     /** Stores another replica's producer state, and completes with whether it is the one at the log start offset. */
     public CompletableFuture<Boolean> restoreProducers(ProducerSnapshot snapshot) {
-        return CompletableFuture.supplyAsync(() -> shell.upkeep().restoreProducers(snapshot), loop::post)
+        return CompletableFuture.supplyAsync(() -> shell.restoreProducers(snapshot), loop::post)
                 .thenCompose(Function.identity());
     }
 
     /** Stops the replica, so that its node sets its log aside and copies the leader's (H11). Does nothing if no other replica can lead. */
     public void rebuild(String why) {
-        loop.post(() -> {
-            if (shell.replica.hasOtherCopy()) {
-                shell.failed(new DamageException(why));
-                loop.touched(shell);
-            }
-        });
+        loop.post(() -> shell.rebuild(why));
     }
 }

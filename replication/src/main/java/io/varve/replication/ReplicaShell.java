@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication;
 
+import io.varve.loop.Ages;
 import io.varve.replication.leader.Leader;
 import io.varve.replication.port.NodePush;
 import io.varve.replication.port.ReplicaPort;
@@ -20,15 +21,26 @@ import io.varve.storage.Damage;
 import io.varve.storage.LogException;
 import io.varve.storage.LogTail;
 import io.varve.storage.PartitionLog;
+import io.varve.storage.ProducerSnapshot;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Connects a {@link Replica} to its log, its readers and its loop. <i>Confined to the partition loop</i>, except for the volatile fields. */
+/**
+ * Runs a {@link Replica} on its loop. It connects the replica to its log, its readers and its node, publishes its status to other threads, and
+ * takes the steps that need the replica and the real log together: retention, trims and producer snapshots.
+ * <i>Confined to the partition loop</i>, except for the volatile fields.
+ */
 final class ReplicaShell extends LoopMember {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaShell.class);
+    private static final int REMOTE_TRIMS_MAX = 1024;
+
     /** The replica's status as other threads see it. */
     record Published(Role state, String detail, int leaderEpoch, int partitionEpoch) {}
 
@@ -41,13 +53,12 @@ final class ReplicaShell extends LoopMember {
     final ProducerOwner producers;
     final Replica replica;
     final Tiers tiers;
-    private final LogUpkeep upkeep;
     private final int nodeId;
     private final Readers readers;
     private final AbortedIndex aborted;
-    private final ReplicaFailures failures;
     private @Nullable CompletableFuture<Void> starting; // completes when the replica leads
     private int ledEpoch; // the epoch that onLeading last reported, or 0
+    private int remoteTrims; // that wait for the store
 
     // volatile: written by the loop, read by any thread that asks for the status
     private volatile Published published = new Published(Role.IDLE, "", 0, -1);
@@ -68,7 +79,6 @@ final class ReplicaShell extends LoopMember {
         this.runtime = runtime;
         this.log = log;
         this.nodeId = settings.nodeId();
-        this.failures = new ReplicaFailures(partition, log, runtime.events());
         this.tail = loop.tailCache().newTail();
         this.snapshots = new ProducerSnapshotter(partition.name(), log, runtime.coldReads());
         this.producers = new ProducerOwner(partition.name(), runtime.node().producerMemory());
@@ -83,7 +93,6 @@ final class ReplicaShell extends LoopMember {
                 replicaLog,
                 new Port(),
                 runtime.probe().leaderSettings());
-        this.upkeep = new LogUpkeep(replica, tiers, loop, snapshots, this::touched);
         this.aborted = new AbortedIndex(producers, log, replica, loop, snapshots);
         this.readers = new Readers(partition, replica, tiers, tail, runtime, aborted, this::failed);
         this.lastStableOffset = replica.lastStableOffset();
@@ -99,12 +108,17 @@ final class ReplicaShell extends LoopMember {
         log.damage()
                 .ifPresent(damage -> replica.fail(new DamageException(
                         "the log is damaged at offset " + damage.offset() + ": " + damage.detail())));
-        failures.reportHoles();
+        reportHoles();
         replica.tick(loop.nowNanos());
         touched();
     }
 
     // ---- events
+
+    void logProgressed(long writtenEndOffset, long flushedEndOffset) {
+        replica.logProgressed(writtenEndOffset, flushedEndOffset);
+        touched();
+    }
 
     void logFailed(LogException cause, long writtenEndOffset, long flushedEndOffset) {
         loop.assertInLoop();
@@ -118,9 +132,27 @@ final class ReplicaShell extends LoopMember {
     void damageFound(Damage damage) {
         loop.assertInLoop();
         replica.damageFound(damage.detail());
-        upkeep.holeFound(); // H8
-        failures.reportHoles();
+        if (isActive()) { // The producer state is saved while it is known, so that no replay has to pass the hole (H8).
+            snapshots.requireNext();
+            takeSnapshot(new CompletableFuture<>());
+        }
+        reportHoles();
         touched();
+    }
+
+    /** Has the node repair the log's holes, if it has any. */
+    private void reportHoles() {
+        if (!log.holes().isEmpty()) {
+            runtime.events().onHoles(partition);
+        }
+    }
+
+    /** See {@link ReplicaRepair#rebuild}. */
+    void rebuild(String why) {
+        if (replica.hasOtherCopy()) {
+            failed(new DamageException(why));
+            touched();
+        }
     }
 
     /** Completes {@code done} when the replica has applied the state and, if it is the leader, accepts appends. */
@@ -129,7 +161,7 @@ final class ReplicaShell extends LoopMember {
         refuseStart(); // Newer metadata supersedes a pending start.
         starting = done;
         replica.onMetadata(state, members, loop.nowNanos());
-        if (state.partitionEpoch() == replica.partitionEpoch()) { // P3
+        if (state.partitionEpoch() == replica.partitionEpoch()) { // An older state has an older ISR (P3).
             readers.inSync(state.isr().contains(nodeId));
         }
         boolean registered = members.brokerEpoch(nodeId)
@@ -230,7 +262,7 @@ final class ReplicaShell extends LoopMember {
         publish();
         runtime.probe().closed(partition);
         if (snapshotWorthwhile) {
-            upkeep.takeSnapshot(done);
+            takeSnapshot(done);
         } else {
             done.complete(null);
         }
@@ -239,19 +271,6 @@ final class ReplicaShell extends LoopMember {
 
     Readers readers() {
         return readers;
-    }
-
-    LogUpkeep upkeep() {
-        return upkeep;
-    }
-
-    void trim(long offset, int linkEpoch, CompletableFuture<OffsetAnswer> answer) {
-        OffsetAnswer.Refused refused = readers.whyEndUnknown();
-        if (refused != null) {
-            answer.complete(refused);
-        } else {
-            upkeep.trim(offset, linkEpoch, answer);
-        }
     }
 
     PartitionView view(PartitionStatus status) {
@@ -274,6 +293,168 @@ final class ReplicaShell extends LoopMember {
         return replica.damage().checksProducers();
     }
 
+    // ---- retention and trims
+
+    /** Expires idle producers and takes a producer snapshot, which shortens the next replay. Then it tidies the log and applies retention. */
+    void maintain(Ages ages, long idleMillis, CompletableFuture<Long> start) {
+        log.arrivals().note(ages, loop.nowMillis());
+        replica.expireProducers(ages, idleMillis);
+        touched(); // This lets a follower retry what its disk has refused.
+        CompletableFuture<Void> kept = new CompletableFuture<>();
+        if (snapshots.isWorthwhile() && isActive()) {
+            takeSnapshot(kept);
+        } else {
+            kept.complete(null);
+        }
+        long nowNanos = loop.nowNanos();
+        var unused = kept.thenCompose(none -> log.tidy(nowNanos, ages.nowMillis()))
+                .whenComplete((none, failure) -> {
+                    if (failure != null) {
+                        start.completeExceptionally(failure);
+                    } else {
+                        loop.post(() -> retain(ages, start));
+                    }
+                });
+    }
+
+    private void retain(Ages ages, CompletableFuture<Long> start) {
+        if (replica.role() != Role.LEADING) {
+            start.complete(log.logStartOffset());
+            return;
+        }
+        LeaderTier tier = tiers.leader();
+        if (tier != null) {
+            tier.maintain(ages, replica.highWatermark());
+        }
+        replica.retain(ages, new StartMoved() {
+            @Override
+            public void moved(long logStartOffset) {
+                start.complete(logStartOffset);
+            }
+
+            @Override
+            public void refused(RejectReason reason, String message) {
+                if (replica.role() != Role.LEADING) { // It was deleted or deposed meanwhile, which is no failure.
+                    start.complete(log.logStartOffset());
+                } else if (reason == RejectReason.DISK_FULL) {
+                    start.completeExceptionally(new LogException(LogException.Kind.DISK_FULL, message));
+                } else {
+                    start.completeExceptionally(new IllegalStateException(message));
+                }
+            }
+        });
+        touched();
+    }
+
+    /** See {@link Partition#trimCopy}. */
+    void trim(long offset, int linkEpoch, CompletableFuture<OffsetAnswer> answer) {
+        OffsetAnswer.Refused refusal = readers.whyEndUnknown();
+        if (refusal != null) {
+            answer.complete(refusal);
+            return;
+        }
+        int epoch = replica.leaderEpoch();
+        StartMoved moved = new StartMoved() {
+            @Override
+            public void moved(long localStartOffset) {
+                long start = tiers.spansStore() ? Math.min(localStartOffset, tiers.logStartOffset()) : localStartOffset;
+                answer.complete(new OffsetAnswer.Found(start, OffsetAnswer.NO_TIMESTAMP, epoch));
+            }
+
+            @Override
+            public void refused(RejectReason reason, String message) {
+                answer.complete(new OffsetAnswer.Refused(reason, message));
+            }
+        };
+        Leader leader = replica.leader();
+        LeaderTier tier = tiers.leader();
+        if (leader == null || !tiers.spansStore()) {
+            replica.trim(offset, linkEpoch, moved);
+        } else if (tier == null) { // Tiering was enabled, and its leader epoch is about to begin (O1).
+            answer.complete(tiers.whyManifestUnknown(RemoteLog.Status.UNKNOWN));
+        } else if (remoteTrims >= REMOTE_TRIMS_MAX) {
+            moved.refused(
+                    RejectReason.THROTTLING_QUOTA_EXCEEDED,
+                    "partition " + tier.name() + ": " + remoteTrims
+                            + " trims are already waiting for the object store");
+        } else if (leader.mayTrim(offset, linkEpoch, moved)) {
+            trimBothTiers(
+                    tier,
+                    offset < 0 ? leader.highWatermark() : Math.min(offset, leader.highWatermark()),
+                    linkEpoch,
+                    moved);
+        }
+        touched();
+    }
+
+    /** O7: the manifest has the new log start before any replica deletes a record. */
+    private void trimBothTiers(LeaderTier tier, long offset, int linkEpoch, StartMoved moved) {
+        remoteTrims++;
+        var unused = tier.remote()
+                .trim(offset)
+                .whenComplete((none, failure) -> loop.post(() -> {
+                    remoteTrims--;
+                    if (tiers.leader() != tier) {
+                        moved.refused(
+                                RejectReason.NOT_LEADER_OR_FOLLOWER,
+                                "partition " + tier.name() + ": leader epoch " + tier.leaderEpoch()
+                                        + " ended during the trim");
+                    } else if (failure != null) {
+                        OffsetAnswer.Refused refused = tiers.refusal(failure);
+                        moved.refused(refused.reason(), refused.message());
+                    } else {
+                        replica.trim(offset, linkEpoch, moved);
+                        touched();
+                    }
+                }));
+    }
+
+    // ---- producer snapshots
+
+    /** See {@link Partition#addMissingSnapshot}. */
+    CompletableFuture<Optional<MissingSnapshots.Added>> addMissingSnapshot(long fromOffset) {
+        long nowMillis = loop.nowMillis();
+        // Without a valid state, a truncation or a reset may be running, which a later write would not be ordered with.
+        return isActive() && replica.producers().isPresent()
+                ? snapshots.inOrder(() -> MissingSnapshots.addFirst(log, producers, fromOffset, nowMillis))
+                : CompletableFuture.completedFuture(Optional.empty());
+    }
+
+    /** See {@link Partition#stableLog}. */
+    Optional<StableLog> stableLog() {
+        Leader leader = replica.leader();
+        long horizonMax = leader == null ? Long.MAX_VALUE : leader.slowestCopyEndOffset(loop.nowNanos());
+        return replica.producers()
+                .map(states -> new StableLog(
+                        tiers.compactionLimit(replica.lastStableOffset()), states.producerIds(), horizonMax));
+    }
+
+    /** See {@link ReplicaRepair#restoreProducers}. */
+    CompletableFuture<Boolean> restoreProducers(ProducerSnapshot snapshot) {
+        if (snapshot.endOffset() > replica.highWatermark() || replica.role() == Role.TRUNCATING) {
+            return CompletableFuture.completedFuture(false);
+        }
+        return snapshots.inOrder(() -> {
+            log.writeProducerSnapshot(snapshot.endOffset(), snapshot.state());
+            return snapshot.endOffset() == log.logStartOffset();
+        });
+    }
+
+    private boolean isActive() {
+        return replica.role() == Role.LEADING || replica.role() == Role.FOLLOWING;
+    }
+
+    /** Takes a producer snapshot. {@code done} completes normally even if that fails. */
+    private void takeSnapshot(CompletableFuture<Void> done) {
+        if (replica.producers().isEmpty()) {
+            done.complete(null);
+            return;
+        }
+        var unused = snapshots
+                .take(replica.producers().get(), log.stagedEndOffset())
+                .whenComplete((none, failure) -> done.complete(null));
+    }
+
     // ---- loop member
 
     private void touched() {
@@ -290,7 +471,9 @@ final class ReplicaShell extends LoopMember {
             loop.wantsTicks(this);
         }
         aborted.endOfTurn();
-        upkeep.endOfTurn();
+        if (snapshots.isDue() && isActive()) { // A replay stays short, however fast the batches arrive (H19).
+            takeSnapshot(new CompletableFuture<>());
+        }
         readers.pump();
         runtime.probe().turnEnded(partition);
     }
@@ -434,12 +617,35 @@ final class ReplicaShell extends LoopMember {
 
         @Override
         public void resign(Resignation resignation) {
-            failures.resigned(resignation);
+            LOG.warn(
+                    "partition {} epoch {}: the leader resigns: {}, {}",
+                    partition.name(),
+                    resignation.leaderEpoch(),
+                    resignation.reason(),
+                    resignation.detail());
+            runtime.events().onResigned(partition, resignation);
         }
 
         @Override
         public void failed(InvariantException cause) {
-            failures.stopped(replica.leaderEpoch(), cause);
+            if (cause instanceof DamageException) {
+                LOG.error(
+                        "partition {} epoch {}: the replica is stopped until it can continue with its intact records, or is"
+                                + " rebuilt from the leader: {}; run varve why on the partition if it stays stopped",
+                        partition.name(),
+                        replica.leaderEpoch(),
+                        cause.getMessage());
+                // The log is marked first, so that the report to the controller still holds after a crash.
+                var unused = log.markDamaged(String.valueOf(cause.getMessage()))
+                        .whenComplete((marked, failure) -> runtime.events().onFailed(partition, cause));
+            } else {
+                LOG.error(
+                        "partition {} epoch {}: the replica is stopped and serves no reads or writes until the node restarts",
+                        partition.name(),
+                        replica.leaderEpoch(),
+                        cause);
+                runtime.events().onFailed(partition, cause);
+            }
         }
 
         @Override
