@@ -68,7 +68,8 @@ record ColdRead(ByteBuf buffer, List<AbortedRange> aborted) implements RemoteLog
         while (first < bytes.limit() && BatchHeader.nextOffset(bytes, first) <= from) {
             first += BatchHeader.sizeInBytes(bytes, first);
         }
-        if (first == bytes.limit() || BatchHeader.baseOffset(bytes, first) > from) { // O9
+        // Delivering the next batch instead would make the reader skip records that may still exist (O9).
+        if (first == bytes.limit() || BatchHeader.baseOffset(bytes, first) > from) {
             throw new LogException(
                     LogException.Kind.IO, "the remote block for offset " + from + " does not contain it");
         }

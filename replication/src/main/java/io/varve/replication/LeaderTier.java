@@ -89,16 +89,20 @@ final class LeaderTier implements LocalLog {
     /** Starts total retention, and returns the local start that both kinds of retention call for. It blocks on file I/O. */
     long retentionStart(Ages ages, long highWatermark) throws LogException {
         long localStart = log.localStartOffset();
-        if (mode != WriteMode.MIRROR) { // O20
+        // A mirror keeps what its source has, whatever its own total retention says (O20).
+        if (mode != WriteMode.MIRROR) {
             long expired = hold().retentionStart(log, ages, highWatermark);
-            remote.expire(ages, expired > localStart ? expired : 0); // O7, O8
+            // The manifest gets the new start before any file is deleted (O7), unless the store is down (O8).
+            remote.expire(ages, expired > localStart ? expired : 0);
         }
         RemoteLog.Status status = remote.status();
-        if (!status.isClaimed()) { // O6
+        // Until the claim, this leader cannot rely on what the manifest lists as uploaded (O6).
+        if (!status.isClaimed()) {
             return localStart;
         }
         TierSettings limits = tiering;
-        long uploaded = Math.min(highWatermark, status.endOffset()); // O6
+        // Local retention must not delete the only copy of a record (O6).
+        long uploaded = Math.min(highWatermark, status.endOffset());
         long ageMillis = limits.localRetentionMillis();
         // O6: a record is at least as old as its upload, even if its timestamp is in the future or missing.
         long aged = ageMillis == LogSettings.UNLIMITED || ages.cutoff(ageMillis) <= 0
@@ -106,8 +110,9 @@ final class LeaderTier implements LocalLog {
                 : Math.min(uploaded, remote.uploadedBefore(ages.cutoff(ageMillis)));
         // Q30: a queue can read its expired records from the store.
         aged = mode == WriteMode.MIRROR ? aged : Math.max(aged, Math.min(uploaded, hold().localExpiredOffset()));
+        // What the manifest has deleted is deleted here too (O7).
         return Math.max(
-                Math.max(aged, Math.min(highWatermark, status.logStartOffset())), // O7
+                Math.max(aged, Math.min(highWatermark, status.logStartOffset())),
                 log.retentionStart(ages, uploaded, limits.localRetentionBytes(), limits.localRetentionMillis()));
     }
 
@@ -258,7 +263,8 @@ final class LeaderTier implements LocalLog {
         if (isClosed || !source.isLeader()) {
             return CompletableFuture.failedFuture(notLeading());
         }
-        long stableOffset = source.lastStableOffset(); // O3
+        // A manifest is never truncated, so only committed and decided records are uploaded (O3).
+        long stableOffset = source.lastStableOffset();
         AbortedRanges.View ranges = source.aborted().view();
         return onThreads(source.runtime().backlog().threads(), () -> {
             ColdRead read = ColdRead.ofFiles(source, offset, maxBytes, stableOffset, ranges, ReadCache.NONE);

@@ -55,7 +55,8 @@ final class LoopLog implements ReplicaLog {
         this.runtime = runtime;
         this.snapshots = snapshots;
         this.afterCompletion = afterCompletion;
-        log.arrivals().measure(); // K11
+        // Batches age from their arrival if their timestamps are older, so the log notes it from now on (K11).
+        log.arrivals().measure();
     }
 
     @Override
@@ -318,8 +319,8 @@ final class LoopLog implements ReplicaLog {
 
     @Override
     public void replayProducers(ProducersDone done) {
-        if (tailHasTransactions) { // A replay finds no range for aborted batches that compaction removed from the files
-            // (I33).
+        if (tailHasTransactions) {
+            // A replay finds no range for aborted batches that compaction removed from the files (I33).
             tail.clear();
             tailHasTransactions = false;
         }

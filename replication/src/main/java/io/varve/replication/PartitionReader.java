@@ -181,9 +181,8 @@ public final class PartitionReader {
     }
 
     private long visibleEnd() {
-        return request.isolation() == ReadIsolation.COMMITTED
-                ? source.lastStableOffset()
-                : source.highWatermark(); // T16
+        // A committed reader stops before the first transaction that may still be aborted (T16).
+        return request.isolation() == ReadIsolation.COMMITTED ? source.lastStableOffset() : source.highWatermark();
     }
 
     /**
@@ -204,7 +203,8 @@ public final class PartitionReader {
             deferToLeader();
             return true;
         }
-        if (divergence instanceof OffsetAnswer.Refused unknown) { // O9
+        // Without the manifest, the reader must retry, and not be told that the log was truncated (O9).
+        if (divergence instanceof OffsetAnswer.Refused unknown) {
             end(unknown.reason(), unknown.message());
             return true;
         }
@@ -221,15 +221,17 @@ public final class PartitionReader {
     }
 
     private OffsetAnswer.@Nullable Refused outOfRange() {
+        // Only the leader reads from the store, so a follower's log begins at its local start (O9).
         long start = source.isLeader()
                 ? source.tiers().logStartOffset()
-                : source.log().localStartOffset(); // O9
+                : source.log().localStartOffset();
         long end = source.log().stagedEndOffset();
         if (position >= start && position <= end) {
             return null;
         }
+        // A follower may just be behind, so it sends the reader to the leader instead of resetting it (P55).
         return new OffsetAnswer.Refused(
-                source.isLeader() ? RejectReason.OFFSET_OUT_OF_RANGE : RejectReason.NOT_LEADER_OR_FOLLOWER, // P55
+                source.isLeader() ? RejectReason.OFFSET_OUT_OF_RANGE : RejectReason.NOT_LEADER_OR_FOLLOWER,
                 "partition " + source.name() + ": offset " + position + " is outside the range " + start + " to "
                         + end);
     }
@@ -255,7 +257,8 @@ public final class PartitionReader {
     private void deliverUpTo(int wantedBytes) {
         if (position < source.log().localStartOffset() && source.isLeader()) {
             OffsetAnswer.Refused unknown = source.tiers().whyStartUnknown();
-            if (unknown != null) { // O9
+            // The offset may be in the store, so the reader must retry instead of skipping it (O9).
+            if (unknown != null) {
                 end(unknown.reason(), unknown.message());
             } else if (!pausesForPace()) {
                 readRemote(wantedBytes);
@@ -481,7 +484,8 @@ public final class PartitionReader {
             pump();
             return;
         }
-        OffsetAnswer.Refused refused = wasRemote ? tiers.refusal(failure) : ColdRead.refusal(source, failure); // O9
+        // A missing object is not a deletion, so its error must not make the reader skip records (O9).
+        OffsetAnswer.Refused refused = wasRemote ? tiers.refusal(failure) : ColdRead.refusal(source, failure);
         end(refused.reason(), refused.message());
     }
 

@@ -154,7 +154,8 @@ public final class ProducerReplay {
             if (transactions != null) { // Otherwise every transaction of the log would stay in memory.
                 transactions.committedUpTo(highWatermark);
             }
-            states.settle(highWatermark, nowMillis); // P57
+            // Batches that are committed by now no longer keep their producers from being evicted (P57).
+            states.settle(highWatermark, nowMillis);
         });
         if (checked) {
             suspects.check(Math.min(endOffset, log.writtenEndOffset()));

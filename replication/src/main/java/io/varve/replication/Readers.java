@@ -114,7 +114,8 @@ final class Readers implements ReadSource {
     OffsetAnswer firstOffset() {
         OffsetAnswer.Refused refused = whyNotReadable(Append.ANY_EPOCH, false);
         if (refused == null) {
-            refused = tiers.whyStartUnknown(); // O9
+            // The local start is not the answer, because the store may have older records (O9).
+            refused = tiers.whyStartUnknown();
         }
         return refused != null ? refused : found(tiers.logStartOffset());
     }
@@ -129,7 +130,8 @@ final class Readers implements ReadSource {
         OffsetAnswer.Refused refused = whyNotReadable(Append.ANY_EPOCH, false);
         RemoteLog.Status remote = tiers.status();
         if (refused == null && tiers.leader() != null) {
-            refused = tiers.whyManifestUnknown(remote); // O9
+            // An unread manifest must not look like an empty store (O9).
+            refused = tiers.whyManifestUnknown(remote);
         }
         if (refused != null) {
             return refused;
@@ -145,7 +147,8 @@ final class Readers implements ReadSource {
     OffsetAnswer endOfEpoch(int epoch) {
         OffsetAnswer.Refused refused = whyNotReadable(Append.ANY_EPOCH, false);
         if (refused == null && log.epochChain().stream().allMatch(entry -> entry.leaderEpoch() > epoch)) {
-            refused = tiers.whyStartUnknown(); // O9
+            // The epoch is older than the local log, so only the manifest knows where it ends (O9).
+            refused = tiers.whyStartUnknown();
         }
         return refused != null ? refused : tiers.endOfEpoch(epoch);
     }
@@ -156,7 +159,8 @@ final class Readers implements ReadSource {
             return refused;
         }
         Leader leader = replica.leader();
-        if (leader != null && !leader.knowsLatestOffset()) { // P17
+        // The previous leader may have reported a higher offset than this one's stale high watermark (P17).
+        if (leader != null && !leader.knowsLatestOffset()) {
             return new OffsetAnswer.Refused(
                     RejectReason.LEADER_NOT_AVAILABLE,
                     "partition " + name() + ": the new leader has not established its high watermark yet");
@@ -229,7 +233,8 @@ final class Readers implements ReadSource {
     @Override
     public OffsetAnswer.@Nullable Refused whyEndUnknown() {
         Leader leader = replica.leader();
-        if (leader != null && leader.mayBeDeposed()) { // I12
+        // A successor may have committed more, and the latest offset must never decrease (I12).
+        if (leader != null && leader.mayBeDeposed()) {
             return notReadable(
                     RejectReason.NOT_LEADER_OR_FOLLOWER,
                     "this node has lost contact with the controller, so it serves only the records before offset "

@@ -172,6 +172,7 @@ final class Tiers {
         if (tier != null && spansStore()) {
             return tier.retentionStart(ages, highWatermark);
         }
-        return spansStore() ? log.localStartOffset() : partition.hold().retentionStart(log, ages, highWatermark); // O6
+        // Without a remote log, the replica cannot know what has been uploaded, so it deletes nothing (O6).
+        return spansStore() ? log.localStartOffset() : partition.hold().retentionStart(log, ages, highWatermark);
     }
 }

@@ -38,7 +38,8 @@ record TimeSearch(String name, Tiers tiers, PartitionLoop loop, Executor coldRea
             answer = new OffsetAnswer.Refused(
                     RejectReason.KAFKA_STORAGE_ERROR, "partition " + name + ": " + e.getMessage());
         }
-        boolean isOvertaken = tiers.spansStore() && log.localStartOffset() > localStart; // O11
+        // Local retention may have deleted the match during the search, and it is then in the store (O11).
+        boolean isOvertaken = tiers.spansStore() && log.localStartOffset() > localStart;
         return isOvertaken ? first(timestampMillis, from) : CompletableFuture.completedFuture(answer);
     }
 
@@ -46,7 +47,8 @@ record TimeSearch(String name, Tiers tiers, PartitionLoop loop, Executor coldRea
         LeaderTier tier = tiers.leader();
         OffsetAnswer.Refused unknown = tiers.whyManifestUnknown(
                 tier == null ? RemoteLog.Status.UNKNOWN : tier.remote().status());
-        if (tier == null || unknown != null) { // O9
+        // Searching only the local log would return a later record than the first match (O9).
+        if (tier == null || unknown != null) {
             return CompletableFuture.completedFuture(unknown);
         }
         return withDeadline(tier.remote().offsetForTimestamp(timestampMillis, from, to))

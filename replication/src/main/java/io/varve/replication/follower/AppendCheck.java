@@ -25,7 +25,8 @@ final class AppendCheck {
     /** @param lastEpoch the epoch of the last record in the log, or 0 */
     static Verdict validate(ReplicaMessage.Append append, int lastEpoch, ReplicaLog log, long stagedBytesMax) {
         long end = log.stagedEndOffset();
-        String damage = damage(append); // P12
+        // A batch that the leader's disk or memory has corrupted must not spread to this copy (P12).
+        String damage = damage(append);
         if (damage != null) {
             return refused(NackCode.CORRUPT, damage);
         }

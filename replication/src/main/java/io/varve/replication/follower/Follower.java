@@ -119,21 +119,24 @@ public final class Follower {
                 && session != null
                 && session.phase == Session.Phase.OPEN
                 && session.matches(times)) {
-            log.adopt(times.leaderEpoch(), times.arrivals()); // K13
+            // Otherwise the batches that this replica catches up on would age from today (K13).
+            log.adopt(times.leaderEpoch(), times.arrivals());
         }
     }
 
     // ---- handshake
 
     private void onOpen(ReplicaMessage.Open open, PeerReplies replies) {
-        if (open.targetBrokerEpoch() != port.brokerEpoch()) { // P7
+        if (open.targetBrokerEpoch() != port.brokerEpoch()) {
+            // This node has restarted, and may have lost what the leader believes that it has (P7).
             fence.nack(
                     open,
                     replies,
                     NackCode.STALE_INCARNATION,
                     "the session is for node epoch " + open.targetBrokerEpoch() + ", but this node has node epoch "
                             + port.brokerEpoch());
-        } else if (open.metadataIndex() > fence.knownIndex()) { // P2
+        } else if (open.metadataIndex() > fence.knownIndex()) {
+            // The leader's metadata is ahead, and this node takes no epoch or role from a peer (P2).
             fence.unknownEpoch(
                     open,
                     replies,
@@ -304,7 +307,8 @@ public final class Follower {
             while (next < chunks.size()) {
                 Chunk chunk = chunks.get(next);
                 int epoch = chunk.leaderEpoch();
-                chunk.limitTombstoneHorizon(append.leader().tombstoneHorizon()); // X10
+                // A mirror's filler looks compacted, so the leader says which tombstones are really gone (X10).
+                chunk.limitTombstoneHorizon(append.leader().tombstoneHorizon());
                 producers.copied(chunk, nowMillis);
                 next++;
                 if (!log.stage(chunk)) {
@@ -344,7 +348,8 @@ public final class Follower {
         if (current != null && current.matches(commit)) {
             current.updateLeaderOffsets(commit.highWatermark(), commit.leaderLogStartOffset());
             current.trimOffset = Math.max(current.trimOffset, commit.trimOffset());
-            if (current.phase == Session.Phase.OPEN) { // P10
+            // Before the truncation, the offsets below the leader's high watermark may hold other records (P10).
+            if (current.phase == Session.Phase.OPEN) {
                 highWatermark.raise(current, settings.durability());
             }
         } else if (commit.session() > newestSession) {
@@ -432,7 +437,8 @@ public final class Follower {
 
     private void unknownSession(ReplicaMessage.ToFollower message, PeerReplies replies) {
         String open = session == null ? "no session is open" : "session " + session.number + " is " + session.phase;
-        fence.nack(message, replies, NackCode.UNKNOWN_SESSION, open); // P11
+        // Without a Nack, the leader would wait for its timeout before it opens a new session (P11).
+        fence.nack(message, replies, NackCode.UNKNOWN_SESSION, open);
     }
 
     /** Returns the log start offset to advance to: the leader's, but at most this replica's high watermark (P37). */

@@ -68,7 +68,8 @@ final class FollowerHighWatermark {
     }
 
     void logReopened() {
-        moveTo(log.stagedEndOffset() == 0 ? 0 : Math.max(offset, log.logStartOffset())); // I10
+        // Reopening may have completed a reset, and the high watermark must stay within the log (I10).
+        moveTo(log.stagedEndOffset() == 0 ? 0 : Math.max(offset, log.logStartOffset()));
     }
 
     /** Adopts the leader's high watermark as far as this log is durable, so that a checkpoint never exceeds what survives a crash (P16). */

@@ -56,14 +56,16 @@ final class AppendChecks {
             return epoch.rejection(
                     RejectReason.INVALID_REQUEST, "a batch in a transaction cannot have an expected end offset");
         }
-        if (epoch.isCutOff()) { // P69
+        // No follower can be reached, so the producer should look for a new leader instead of timing out (P69).
+        if (epoch.isCutOff()) {
             return epoch.rejection(RejectReason.NOT_LEADER_OR_FOLLOWER, LedEpoch.CUT_OFF);
         }
         if (append.acks() != AckLevel.ALL && isolated) { // Another leader may be elected at any moment.
             return epoch.rejection(
                     RejectReason.NOT_LEADER_OR_FOLLOWER, "this node has lost contact with the controller");
         }
-        if (append.acks() == AckLevel.ALL && !epoch.acks.hasEnoughReplicas()) { // P26
+        // The batch could not commit. Rejected before it is written, it is safe to send again (P26).
+        if (append.acks() == AckLevel.ALL && !epoch.acks.hasEnoughReplicas()) {
             return notEnoughReplicas(epoch);
         }
         return null;
@@ -78,7 +80,8 @@ final class AppendChecks {
 
     /** Returns why the disk or the followers cannot take more now, or null. */
     AppendResult.@Nullable Rejected backpressure(Append append, ReplicaSettings settings) {
-        if (epoch.diskFull != null) { // H14
+        // The rest of the disk is reserved for the deletions that free space (H14).
+        if (epoch.diskFull != null) {
             return new AppendResult.Rejected(RejectReason.DISK_FULL, epoch.diskFull);
         }
         if (epoch.log.stagedBytes() >= settings.stagedBytesMax()) {
@@ -106,8 +109,9 @@ final class AppendChecks {
         if (refusal != null || append.chunk().baseSequence() == BatchHeader.NO_SEQUENCE) {
             return refusal;
         }
+        // A new producer is refused if its entry needs memory and no idle one can be evicted (P57).
         String full = producers.refusal(
-                append.chunk().producerId(), append.completion().client(), nowMillis); // P57
+                append.chunk().producerId(), append.completion().client(), nowMillis);
         return full == null ? null : epoch.rejection(RejectReason.THROTTLING_QUOTA_EXCEEDED, full);
     }
 
@@ -136,9 +140,10 @@ final class AppendChecks {
 
     static SequenceVerdict sequenceOf(Append append, ProducerStates producers) {
         Chunk chunk = append.chunk();
-        boolean hasNoSequence = chunk.isTransactional() && chunk.baseSequence() == BatchHeader.NO_SEQUENCE; // T21
-        boolean resumes =
-                append.resumesSequence() && !producers.knows(chunk.producerId(), chunk.producerEpoch()); // P40
+        // A group's shard writes transactional offsets for a producer, outside that producer's sequence (T21).
+        boolean hasNoSequence = chunk.isTransactional() && chunk.baseSequence() == BatchHeader.NO_SEQUENCE;
+        // A producer that was evicted, or is older than this topic, continues its own sequence (P40).
+        boolean resumes = append.resumesSequence() && !producers.knows(chunk.producerId(), chunk.producerEpoch());
         return hasNoSequence || resumes
                 ? SequenceVerdict.NEXT
                 : producers.check(chunk.producerId(), chunk.producerEpoch(), chunk.baseSequence(), chunk.recordCount());

@@ -57,7 +57,8 @@ record CopyAppends(LedEpoch epoch, ProducerStates producers, InFlight uncommitte
             return epoch.rejection(
                     RejectReason.REQUEST_TIMED_OUT, "the request timed out before the batches were appended");
         }
-        if (!epoch.acks.hasEnoughReplicas()) { // P26
+        // A copy needs acks=all, and nothing commits below min ISR (P26).
+        if (!epoch.acks.hasEnoughReplicas()) {
             return AppendChecks.notEnoughReplicas(epoch);
         }
         if (copy.chunks().isEmpty()) {
@@ -67,7 +68,8 @@ record CopyAppends(LedEpoch epoch, ProducerStates producers, InFlight uncommitte
         long expected = end;
         long newProducerId = BatchHeader.NO_PRODUCER_ID;
         for (Chunk chunk : copy.chunks()) {
-            if (chunk.baseOffset() != expected) { // X5
+            // A mirror keeps the source's offsets, so a late or repeated response must not be appended (X5).
+            if (chunk.baseOffset() != expected) {
                 return new AppendResult.Rejected(
                         RejectReason.OFFSET_MISMATCH,
                         epoch.withPartition("a copied batch begins at offset " + chunk.baseOffset()
@@ -107,7 +109,8 @@ record CopyAppends(LedEpoch epoch, ProducerStates producers, InFlight uncommitte
 
     /** Consumes the chunk's reference. Returns false if the log has failed. */
     private boolean stage(Chunk chunk, long nowMillis) {
-        chunk.assign(epoch.log.stagedEndOffset(), epoch.isReloading ? chunk.leaderEpoch() : epoch.leaderEpoch); // X6
+        // The source's leader epochs mean nothing in this log's epoch chain (X6).
+        chunk.assign(epoch.log.stagedEndOffset(), epoch.isReloading ? chunk.leaderEpoch() : epoch.leaderEpoch);
         chunk.limitTombstoneHorizon(0); // X10: every replica gets this batch as it is.
         try {
             if (!epoch.log.stage(chunk.retain())) {

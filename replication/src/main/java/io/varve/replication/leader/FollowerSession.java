@@ -195,7 +195,8 @@ final class FollowerSession {
         pace.update(isAtLogEnd(), nowNanos);
     }
 
-    private void workWhileFull(FullFollower follower, long nowNanos) { // H14, H16
+    /** A full follower gets no batches, only what frees its space: offsets (H14), or a reset of its log (H16). */
+    private void workWhileFull(FullFollower follower, long nowNanos) {
         pusher.pushOffsets(nowNanos);
         if (follower.hasOnlyDeletedRecords(pusher.nextOffset())) {
             restart(nowNanos, 0); // The new session resets the follower's log (P8).
@@ -330,7 +331,7 @@ final class FollowerSession {
         @Override
         public void failed(String detail, boolean damaged) {
             if (damaged) {
-                epoch.damaged(detail); // P34
+                epoch.damaged(detail);
             } else if (isCurrent()) {
                 readFailed(requestedNanos);
             }
@@ -339,13 +340,15 @@ final class FollowerSession {
 
     private Divergence.Point findDivergence(State state) {
         long logStart = epoch.log.logStartOffset();
-        if (isRebuildDue && epoch.mayDiscardCopyOf(node)) { // H16
+        // A full follower has no room to compact, so it starts again from the leader's smaller log (H16).
+        if (isRebuildDue && epoch.mayDiscardCopyOf(node)) {
             return new Divergence.Point(logStart, true, 0);
         }
         long logEnd = epoch.log.stagedEndOffset();
         long horizon = epoch.log.tombstoneHorizon();
+        // A follower that may have missed a tombstone is reset, or it would keep the deleted value (P8).
         return Divergence.find(
-                epoch.log.epochChain(), logStart, logEnd, horizonAtStart >= horizon ? 0 : horizon, state); // P8
+                epoch.log.epochChain(), logStart, logEnd, horizonAtStart >= horizon ? 0 : horizon, state);
     }
 
     /** Returns whether compaction may have removed tombstones at {@code offset} while the follower was catching up. */

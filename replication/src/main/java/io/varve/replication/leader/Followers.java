@@ -77,7 +77,8 @@ final class Followers {
     /** Passes a response to its session, unless it belongs to an older epoch. */
     void onAnswer(int node, ToLeader answer, long nowNanos) {
         FollowerSession session = find(node);
-        if (session != null && answer.leaderEpoch() == epoch.leaderEpoch) { // P4
+        // An answer from an earlier epoch describes a log that may have been truncated since (P4).
+        if (session != null && answer.leaderEpoch() == epoch.leaderEpoch) {
             session.onAnswer(answer, nowNanos);
         }
     }

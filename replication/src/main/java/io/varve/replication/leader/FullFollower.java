@@ -67,7 +67,8 @@ final class FullFollower implements ReplicaLog.ReadCompletion {
             return true;
         }
         long maxBytes = Math.max(epoch.bounds.appendBytesMax(), epoch.maxBatchBytes);
-        long grantedBytes = credit.acquire(false, maxBytes, maxBytes); // P58
+        // Nothing is sent, but the read takes memory like any other for a follower (P58).
+        long grantedBytes = credit.acquire(false, maxBytes, maxBytes);
         credit.settle(grantedBytes);
         if (grantedBytes > 0) {
             isReading = true;

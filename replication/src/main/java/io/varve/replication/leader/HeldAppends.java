@@ -147,7 +147,8 @@ final class HeldAppends {
         CoordinatorPosition position = ((CoordinatorCheck.Admitted) verdict).position();
         // T10: a marker that was decided before the admission belongs to an earlier transaction.
         boolean mayHaveEnded = hold.decision != null && !hold.decision.isBefore(position);
-        boolean isDeposed = position.epoch() < producers.coordinatorEpoch(hold.producerId); // T10
+        // A newer coordinator has written a marker here, so this answer may be out of date (T10).
+        boolean isDeposed = position.epoch() < producers.coordinatorEpoch(hold.producerId);
         if (!mayHaveEnded && !isDeposed) {
             finish(hold, position, null);
         } else if (hold.checkCount < CHECKS_MAX) {

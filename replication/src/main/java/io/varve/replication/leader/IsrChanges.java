@@ -133,7 +133,8 @@ final class IsrChanges {
         }
     }
 
-    private void assistJoin(long nowNanos) { // P19
+    /** Under load, a close follower may never reach the moving high watermark, which therefore waits for it (P19). */
+    private void assistJoin(long nowNanos) {
         for (FollowerSession follower : followers.all()) {
             if (!state.isr().contains(follower.node)
                     // Early in an epoch, keepsUp is true even for a follower that is far behind.
@@ -209,7 +210,8 @@ final class IsrChanges {
         }
     }
 
-    private boolean mayJoin(FollowerSession follower, long nowNanos) { // P19
+    /** A new leader's high watermark may be stale, so a follower must also have reached the start of the epoch (P19). */
+    private boolean mayJoin(FollowerSession follower, long nowNanos) {
         long match = epoch.acks.countedEndOffset(follower.node);
         return match >= epoch.acks.highWatermark() && match >= epoch.startOffset && isAdmissible(follower, nowNanos);
     }
@@ -219,10 +221,12 @@ final class IsrChanges {
                 && !follower.cannotFollow() // H14: a frozen high watermark would otherwise admit a full follower
                 && follower.isBoundTo(brokerEpoch(follower.node))
                 && epoch.members().isEligible(follower.node)
-                && !slow.excludes(follower.node) // P53
-                && (slow.isNeededInIsr(follower.node) || !needsStablePeriod(follower, nowNanos)) // P54
+                // A slow follower stays out (P53) until the ISR needs it, and then skips the stable period (P54).
+                && !slow.excludes(follower.node)
+                && (slow.isNeededInIsr(follower.node) || !needsStablePeriod(follower, nowNanos))
                 && !refusals.blocks(follower, nowNanos)
-                && trims.areStoredBy(follower); // P45
+                // A follower that lacks a trim would serve the deleted records if it were elected (P45).
+                && trims.areStoredBy(follower);
     }
 
     /**

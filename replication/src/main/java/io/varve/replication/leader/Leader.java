@@ -59,7 +59,8 @@ public final class Leader {
         this.log = parts.log();
         this.highWatermark = highWatermark;
         this.pendingAppends = new PendingAppends(parts.partition());
-        long start = log.stagedEndOffset(); // P4
+        // The epoch begins at the end of the log, and knows nothing of its followers yet (P4).
+        long start = log.stagedEndOffset();
         TierSettings tiering = settings.tiering();
         boolean isReloading = now.mode() == WriteMode.MIRROR && tiering != null && tiering.isRestoring();
         if (!isReloading) { // O29: its batches have earlier epochs, and it appends none of its own.
@@ -100,7 +101,8 @@ public final class Leader {
 
     /** Applies a partition state that has this leader epoch and is newer than the previous one (P3). */
     public void onMetadata(PartitionState now, NodeRegistry members, long nowNanos) {
-        if (now.mode() != epoch.mode) { // X4
+        // A change of mode begins a new epoch, so that no append of the old mode is still pending (X4).
+        if (now.mode() != epoch.mode) {
             throw new InvariantException(epoch.withPartition("the mode changed from " + epoch.mode + " to " + now.mode()
                     + " within leader epoch " + epoch.leaderEpoch));
         }
@@ -111,7 +113,8 @@ public final class Leader {
         isrChanges.committed(now, nowNanos);
         isrChanges.membersChanged();
         advanceHighWatermark();
-        if (!acks.hasEnoughReplicas()) { // P26
+        // These batches cannot commit until the ISR has grown, so their producers need not wait (P26).
+        if (!acks.hasEnoughReplicas()) {
             pendingAppends.failUncommitted(
                     RejectReason.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
                     "the ISR shrank to " + acks.isrSize() + ", but min.insync.replicas requires " + acks.minIsr()
@@ -200,10 +203,12 @@ public final class Leader {
      * @param linkEpoch the leader epoch for which a link trims, or {@link Append#ANY_EPOCH} for a client
      */
     public boolean mayTrim(long offset, int linkEpoch, StartMoved answer) {
+        // A client cannot trim a mirror (X4), whose start follows that of its source (X12).
         AppendResult.Rejected refusal = linkEpoch == Append.ANY_EPOCH
-                ? ModeChecks.ofOperator(epoch, "delete the records") // X4
-                : ModeChecks.ofLink(epoch, linkEpoch); // X12
-        if (refusal == null && !knowsLatestOffset() && (offset < 0 || offset > highWatermark)) { // P17
+                ? ModeChecks.ofOperator(epoch, "delete the records")
+                : ModeChecks.ofLink(epoch, linkEpoch);
+        // A stale high watermark would delete less than the client has seen committed, and report success (P17).
+        if (refusal == null && !knowsLatestOffset() && (offset < 0 || offset > highWatermark)) {
             refusal = epoch.rejection(
                     RejectReason.LEADER_NOT_AVAILABLE, "the new leader has not established its high watermark yet");
         }
@@ -250,7 +255,8 @@ public final class Leader {
         boolean hasMoved = moved > highWatermark;
         highWatermark = moved;
         long logStart = log.logStartOffset();
-        if (logStart > highWatermark || highWatermark > log.stagedEndOffset()) { // I10
+        // Otherwise readers would be offered records that are deleted, or not yet in the log (I10).
+        if (logStart > highWatermark || highWatermark > log.stagedEndOffset()) {
             throw new InvariantException(epoch.withPartition("log start " + logStart + " <= high watermark "
                     + highWatermark + " <= log end " + log.stagedEndOffset() + " does not hold"));
         }
@@ -302,7 +308,8 @@ public final class Leader {
         appender.rejectHeld(reason, detail);
         followers.stop();
         trims.failAll(reason, detail);
-        pendingAppends.failAll(reason, detail + "; the batch may or may not survive"); // P5
+        // The next leader may keep these batches, or give their offsets to others (P5).
+        pendingAppends.failAll(reason, detail + "; the batch may or may not survive");
     }
 
     // ---- state

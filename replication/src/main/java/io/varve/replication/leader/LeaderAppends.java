@@ -83,7 +83,8 @@ final class LeaderAppends {
             long nowMillis) {
         AppendResult.Rejected refusal = checks.refusal(append, epoch.isolated, nowNanos);
         if (refusal == null && decision == null) {
-            refusal = ModeChecks.ofOperator(epoch, "abort the transaction"); // X4
+            // An operator's marker would make a mirror diverge from its source (X4).
+            refusal = ModeChecks.ofOperator(epoch, "abort the transaction");
         }
         if (refusal != null) {
             append.reject(refusal);
@@ -141,13 +142,16 @@ final class LeaderAppends {
             append.completion()
                     .onResult(new AppendResult.Indeterminate(
                             RejectReason.DUPLICATE_SEQUENCE_NUMBER, epoch.withPartition(forgotten.message())));
-        } else if (epoch.mode != WriteMode.WRITABLE) { // X4
+        } else if (epoch.mode != WriteMode.WRITABLE) {
+            // This follows the duplicate check, so a retry from before the change of mode still succeeds (X4).
             append.reject(ModeChecks.ofProducer(epoch));
-        } else if (admission == null && append.coordinatorCheck() != null && held().takeIfBehind(append)) { // T10
+        } else if (admission == null && append.coordinatorCheck() != null && held().takeIfBehind(append)) {
+            // An earlier batch of this producer waits for the coordinator, and must not be overtaken (T10).
             return null;
         } else if (verdict instanceof SequenceVerdict.Refused refused) {
             CoordinatorCheck check = admission == null ? append.coordinatorCheck() : null;
-            if (check != null && AppendChecks.mayBeFenced(chunk, refused, producers)) { // T10
+            if (check != null && AppendChecks.mayBeFenced(chunk, refused, producers)) {
+                // A fenced producer must learn that it is fenced, not that its sequence is wrong (T10).
                 held().hold(append, check);
             } else {
                 append.reject(refused.reason(), epoch.withPartition(refused.message()));
@@ -166,7 +170,8 @@ final class LeaderAppends {
         Transaction open = producerId < 0 ? null : producers.openTransaction(producerId);
         boolean continues = open != null && open.producerEpoch() == chunk.producerEpoch();
         AppendResult.Rejected refusal = checks.refusalOfNewBatch(append, settings, producers, latestMillis);
-        if (refusal == null && open != null && !chunk.isTransactional()) { // T4
+        // A plain batch would take sequence numbers from the middle of the open transaction (T4).
+        if (refusal == null && open != null && !chunk.isTransactional()) {
             refusal = epoch.rejection(
                     RejectReason.INVALID_TXN_STATE,
                     "producer " + producerId + " has an open transaction from offset " + open.firstOffset()
@@ -182,16 +187,19 @@ final class LeaderAppends {
         }
         if (refusal != null) {
             append.reject(refusal);
-        } else if (check != null && admission == null && !continues) { // T10
+        } else if (check != null && admission == null && !continues) {
+            // The batch would open a transaction here, which the coordinator may already have ended (T10).
             held().hold(append, check);
         } else if (append.expectedEndOffset() != Append.ANY_OFFSET
-                && append.expectedEndOffset() != log.stagedEndOffset()) { // T25
+                && append.expectedEndOffset() != log.stagedEndOffset()) {
+            // Another writer has appended since this one read the end of the log (T25).
             checks.refuseConditional(append, pendingAppends, epoch.mayBeDeposed());
         } else {
             assignAndStage(append, latestMillis);
             Transaction opened = admission == null ? null : producers.openTransaction(producerId);
             if (opened != null && admission != null) {
-                opened.admittedAt(admission); // T11
+                // A late marker of an earlier decision must not end this transaction (T11).
+                opened.admittedAt(admission);
             }
         }
         return refusal;

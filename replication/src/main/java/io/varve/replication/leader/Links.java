@@ -11,7 +11,7 @@ import java.util.stream.IntStream;
 public final class Links {
     private static final int[] NONE = {};
 
-    private boolean cutOff; // P69
+    private boolean cutOff; // The node reaches no peer (P69).
 
     private int[] up = NONE; // node ids; an array is smallest, and thousands of replicas have one
     private boolean isolated;

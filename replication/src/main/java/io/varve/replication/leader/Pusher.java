@@ -345,7 +345,8 @@ final class Pusher {
             isCommitDue = true;
             commitDueSinceNanos = nowNanos;
         }
-        boolean isAwaited = epoch.port.hasConsumers(follower.node); // P56
+        // Consumers that read from this follower see nothing new until it has the high watermark (P56).
+        boolean isAwaited = epoch.port.hasConsumers(follower.node);
         boolean isTime = Math.floorDiv(nowNanos, COMMIT_INTERVAL_NANOS)
                 != Math.floorDiv(commitDueSinceNanos, COMMIT_INTERVAL_NANOS);
         if (startMoved || isAwaited || isTime) {
@@ -426,7 +427,7 @@ final class Pusher {
                 reading = null;
             }
             if (damaged) {
-                epoch.damaged(detail); // P34
+                epoch.damaged(detail);
             }
             if (isCurrent) { // This includes a damaged replica that keeps running because it is the only copy.
                 follower.readFailed(requestedNanos);

@@ -52,7 +52,8 @@ final class PeerHandshake {
                     "this node supports protocol versions " + self.versions() + ", but the caller supports "
                             + hello.versions());
         }
-        if (ownBrokerEpoch < 0 || hello.target().brokerEpoch() != ownBrokerEpoch) { // P7
+        // The caller expects another incarnation of this node, whose sessions must not continue here (P7).
+        if (ownBrokerEpoch < 0 || hello.target().brokerEpoch() != ownBrokerEpoch) {
             return refuse(
                     HelloVerdict.OTHER_INCARNATION,
                     "this node's node epoch is " + ownBrokerEpoch + ", not "

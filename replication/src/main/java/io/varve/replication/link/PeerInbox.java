@@ -175,13 +175,15 @@ public final class PeerInbox {
 
     private void arrivedOpen(InboundStream stream, int fromNode, Open open, long applied, long nowNanos) {
         long own = handshake.ownBrokerEpoch();
-        if (open.targetBrokerEpoch() != own) { // P7
+        // This node has restarted, and may have lost what the leader believes that it has (P7).
+        if (open.targetBrokerEpoch() != own) {
             String detail = "the session is for node epoch " + open.targetBrokerEpoch()
                     + ", but this node has node epoch " + own;
             refuse(stream, open, NackCode.STALE_INCARNATION, detail);
             return;
         }
-        if (open.metadataIndex() <= applied) { // P2
+        // If the leader's metadata is ahead, the replica may not exist here yet, so the Open waits for it (P2).
+        if (open.metadataIndex() <= applied) {
             deliver(stream, fromNode, open, nowNanos);
             return;
         }

@@ -72,7 +72,8 @@ public final class PeerLink {
     /** Sets the other node's node epoch, which is empty if it is not registered, and reconnects if it has changed. */
     public void targetChanged(OptionalLong brokerEpoch, long nowNanos) {
         long target = brokerEpoch.orElse(-1);
-        if (target != targetBrokerEpoch) { // P7
+        // The peer has registered again, so the sessions on this link belong to its previous incarnation (P7).
+        if (target != targetBrokerEpoch) {
             targetBrokerEpoch = target;
             reconnect(
                     target < 0
@@ -232,7 +233,8 @@ public final class PeerLink {
     }
 
     private void onHelloAnswer(OutboundStream stream, PeerFrame.HelloAnswer answer, long nowNanos) {
-        boolean expected = answer.brokerEpoch() == targetBrokerEpoch; // P7
+        // The peer may have restarted before this node's metadata shows it (P7).
+        boolean expected = answer.brokerEpoch() == targetBrokerEpoch;
         boolean same = peerIncarnation == null || peerIncarnation.equals(answer.incarnation());
         if (!answer.accepted()) {
             end(

@@ -165,7 +165,8 @@ public final class ProducerMemory {
     }
 
     private void evictIdle(long bytes, long nowMillis) { // holds this
-        long seenBefore = Math.min(nowMillis - minIdleMillis, idleBeforeMillis); // P57
+        // A producer that has written recently may still retry a batch, which only its entry can recognize (P57).
+        long seenBefore = Math.min(nowMillis - minIdleMillis, idleBeforeMillis);
         long missing = bytes;
         for (Rank rank : List.of(Rank.TRANSACTION_ENDED, Rank.IDEMPOTENT)) {
             Freed freed = evict(

@@ -52,7 +52,8 @@ public final class ProducerStates {
             return checkPublisher(state, epoch, baseSequence, recordCount);
         }
         if (state == null) {
-            return baseSequence == 0 ? SequenceVerdict.NEXT : unknown(producerId, baseSequence); // P40
+            // With any other sequence, an earlier batch of this producer may be lost or still in flight (P40).
+            return baseSequence == 0 ? SequenceVerdict.NEXT : unknown(producerId, baseSequence);
         }
         if (epoch < state.epoch()) {
             return new SequenceVerdict.Refused(
@@ -63,7 +64,8 @@ public final class ProducerStates {
             return baseSequence == 0 ? SequenceVerdict.NEXT : outOfOrder(producerId, epoch, baseSequence, 0);
         }
         if (!state.knowsSequence()) {
-            return baseSequence == 0 ? SequenceVerdict.NEXT : unknown(producerId, baseSequence); // P40
+            // The entry has no batch to compare with, so the producer counts as unknown (P40).
+            return baseSequence == 0 ? SequenceVerdict.NEXT : unknown(producerId, baseSequence);
         }
         int known = state.indexOf(baseSequence, recordCount);
         if (known >= 0) {
@@ -182,7 +184,8 @@ public final class ProducerStates {
         if (sequence != BatchHeader.NO_SEQUENCE) { // A coordinator's batches have none (T21).
             state.append(epoch, sequence, BatchHeader.lastOffsetDelta(headers, at) + 1, offset, nowMillis);
         }
-        if (part.open == null && BatchHeader.recordCount(headers, at) > 0) { // T17
+        // The first transactional batch opens the transaction, unless compaction has emptied it (T17).
+        if (part.open == null && BatchHeader.recordCount(headers, at) > 0) {
             part.open = new Transaction(producerId, epoch, offset, nowMillis);
             transactions.begin(part.open);
         }

@@ -442,8 +442,7 @@ public final class Replica {
                 : message.leaderEpoch();
         event(() -> asLeader(leader -> {
             if (knownEpoch > leader.leaderEpoch()) {
-                // There has been an election. This replica stops acknowledging and serving, but only the metadata gives
-                // it a new role (P2).
+                // This replica has missed an election. It stops serving, and waits for the metadata (P2).
                 enter(new Deposed(knownEpoch));
                 port.metadataWanted(knownEpoch);
             } else {
