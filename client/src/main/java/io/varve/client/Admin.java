@@ -55,10 +55,7 @@ public interface Admin {
      * Increases the number of partitions of a topic to {@code total}. A key may map to a different partition
      * afterwards, so records with the same key are not ordered across the change. A compacted topic refuses it with POLICY_VIOLATION.
      */
-    default CompletableFuture<Void> createPartitions(String topic, int total) {
-        throw new UnsupportedOperationException(
-                "createPartitions is not supported by this implementation of Admin: use VarveClient.admin()");
-    }
+    CompletableFuture<Void> createPartitions(String topic, int total);
 
     /**
      * Like {@link #createPartitions}, but also for a compacted topic. The old values of a key that maps to a different partition then stay,
@@ -85,49 +82,28 @@ public interface Admin {
     AdminCluster cluster();
 
     /** Returns the operations for reassigning replicas and decommissioning nodes. */
-    default AdminPlacement placement() {
-        throw new UnsupportedOperationException(
-                "placement is not supported by this implementation of Admin: use VarveClient.admin()");
-    }
+    AdminPlacement placement();
 
     /** Returns the operations for topic configs and node settings. */
     AdminConfigs configs();
 
     /** Returns the operations for consumer groups and their committed offsets. */
-    default AdminGroups groups() {
-        throw new UnsupportedOperationException(
-                "groups is not supported by this implementation of Admin: use VarveClient.admin()");
-    }
+    AdminGroups groups();
 
     /** Returns the operations for transactional ids and their transactions. */
-    default AdminTransactions transactions() {
-        throw new UnsupportedOperationException(
-                "transactions is not supported by this implementation of Admin: use VarveClient.admin()");
-    }
+    AdminTransactions transactions();
 
     /** Returns the operations for the routes, sessions and retained messages of MQTT. */
-    default AdminMqtt mqtt() {
-        throw new UnsupportedOperationException(
-                "mqtt is not supported by this implementation of Admin: use VarveClient.admin()");
-    }
+    AdminMqtt mqtt();
 
     /** Returns the operations for queues and their dead letters. */
-    default AdminQueues queues() {
-        throw new UnsupportedOperationException(
-                "queues is not supported by this implementation of Admin: use VarveClient.admin()");
-    }
+    AdminQueues queues();
 
     /** Returns the operations for links, which copy topics and committed offsets from another cluster. */
-    default AdminMirrors mirrors() {
-        throw new UnsupportedOperationException(
-                "mirrors is not supported by this implementation of Admin: use VarveClient.admin()");
-    }
+    AdminMirrors mirrors();
 
     /** Returns the operations for the backups in the remote store. */
-    default AdminBackups backups() {
-        throw new UnsupportedOperationException(
-                "backups is not supported by this implementation of Admin: use VarveClient.admin()");
-    }
+    AdminBackups backups();
 
     /** Returns the version, features and limits of the node that answers the request. */
     CompletableFuture<ServerInfo> serverInfo();
@@ -144,12 +120,6 @@ public interface Admin {
      * Looks up offsets like {@link #listOffsets(Map)}. With {@link Isolation#READ_COMMITTED}, each partition ends at its
      * last stable offset.
      */
-    default CompletableFuture<Map<TopicPartition, ListedOffset>> listOffsets(
-            Map<TopicPartition, Start> positions, Isolation isolation) {
-        if (isolation == Isolation.READ_UNCOMMITTED) {
-            return listOffsets(positions);
-        }
-        throw new UnsupportedOperationException(
-                "READ_COMMITTED is not supported by this implementation of Admin: use VarveClient.admin()");
-    }
+    CompletableFuture<Map<TopicPartition, ListedOffset>> listOffsets(
+            Map<TopicPartition, Start> positions, Isolation isolation);
 }

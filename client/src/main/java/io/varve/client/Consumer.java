@@ -59,9 +59,7 @@ public interface Consumer<K, V> extends AutoCloseable {
      *
      * @throws IllegalStateException if the consumer has no group, or has partitions assigned by {@link #assign}
      */
-    default void subscribe(Collection<String> topics, RebalanceListener listener) {
-        throw unsupported("subscribe");
-    }
+    void subscribe(Collection<String> topics, RebalanceListener listener);
 
     /** Subscribes to a pattern without a rebalance listener. See {@link #subscribe(Pattern, RebalanceListener)}. */
     default void subscribe(Pattern topics) {
@@ -75,9 +73,7 @@ public interface Consumer<K, V> extends AutoCloseable {
      * <p>The coordinator evaluates the pattern with RE2 syntax, which has no backreferences, lookahead or lookbehind.
      * {@link Pattern#CASE_INSENSITIVE} is the only flag that is passed on.
      */
-    default void subscribe(Pattern topics, RebalanceListener listener) {
-        throw unsupported("subscribe");
-    }
+    void subscribe(Pattern topics, RebalanceListener listener);
 
     /**
      * Gives up the partitions that the group assigned and leaves the group. If auto-commit is enabled, the positions
@@ -85,9 +81,7 @@ public interface Consumer<K, V> extends AutoCloseable {
      *
      * @throws IllegalStateException if the consumer has no group
      */
-    default void unsubscribe() {
-        throw unsupported("unsubscribe");
-    }
+    void unsubscribe();
 
     /** Returns the partitions that are currently assigned to this consumer, manually or by its group. */
     Set<TopicPartition> assignment();
@@ -152,30 +146,22 @@ public interface Consumer<K, V> extends AutoCloseable {
      * @throws io.varve.client.errors.UnknownMemberIdException if the consumer is no longer a member of the group
      * @throws IllegalStateException if the consumer has no group
      */
-    default void commit() {
-        throw unsupported("commit");
-    }
+    void commit();
 
     /**
      * Commits the given offsets. Each is the offset of the next record to read; see {@link OffsetAndMetadata#after}.
      * Blocks and fails like {@link #commit()}.
      */
-    default void commit(Map<TopicPartition, OffsetAndMetadata> offsets) {
-        throw unsupported("commit");
-    }
+    void commit(Map<TopicPartition, OffsetAndMetadata> offsets);
 
     /**
      * Commits like {@link #commit()}, but does not block. Commits take effect in the order of the calls. The future
      * completes on the client's callback thread.
      */
-    default CompletableFuture<Void> commitAsync() {
-        throw unsupported("commitAsync");
-    }
+    CompletableFuture<Void> commitAsync();
 
     /** Commits the given offsets like {@link #commit(Map)}, but does not block. See {@link #commitAsync()}. */
-    default CompletableFuture<Void> commitAsync(Map<TopicPartition, OffsetAndMetadata> offsets) {
-        throw unsupported("commitAsync");
-    }
+    CompletableFuture<Void> commitAsync(Map<TopicPartition, OffsetAndMetadata> offsets);
 
     /**
      * Fetches the group's committed offsets for the given partitions. Partitions without a committed offset are
@@ -183,18 +169,14 @@ public interface Consumer<K, V> extends AutoCloseable {
      *
      * @throws IllegalStateException if the consumer has no group
      */
-    default Map<TopicPartition, OffsetAndMetadata> committed(Collection<TopicPartition> partitions) {
-        throw unsupported("committed");
-    }
+    Map<TopicPartition, OffsetAndMetadata> committed(Collection<TopicPartition> partitions);
 
     /**
      * Returns the consumer's current group membership, which {@link Transaction#commitOffsets} needs.
      *
      * @throws IllegalStateException if the consumer has no group
      */
-    default ConsumerGroupMetadata groupMetadata() {
-        throw unsupported("groupMetadata");
-    }
+    ConsumerGroupMetadata groupMetadata();
 
     /** Returns the log start offset of each partition. The partitions do not have to be assigned. */
     Map<TopicPartition, Long> beginningOffsets(Collection<TopicPartition> partitions);
@@ -247,10 +229,4 @@ public interface Consumer<K, V> extends AutoCloseable {
      */
     @Override
     void close();
-
-    private static UnsupportedOperationException unsupported(String method) {
-        return new UnsupportedOperationException(method
-                + " is not supported by this implementation of Consumer: create a group consumer with"
-                + " VarveClient.consumer().group(...)");
-    }
 }

@@ -15,6 +15,7 @@ import java.time.Instant;
  * @param logEndOffset the offset at which the new leader continued the log or, without an election, the latest
  *     abandoned range ends
  * @param knownLostRecords a lower bound on the number of committed records that the elections lost
+ * @param abandonedOffsets the number of offsets that an operator has given up, because no replica had an intact copy
  */
 public record DataLossNotice(
         TopicPartition partition,
@@ -24,4 +25,5 @@ public record DataLossNotice(
         int elections,
         long firstOffsetAtRisk,
         long logEndOffset,
-        long knownLostRecords) {}
+        long knownLostRecords,
+        long abandonedOffsets) {}

@@ -61,8 +61,7 @@ public interface Producer<K, V> extends AutoCloseable {
 
     /**
      * Appends records only if their partition ends at the expected offset, so that a writer detects a concurrent one.
-     * The records are sent without lingering, and are stored together or not at all. The first call blocks to check the
-     * cluster's feature level, which must be 5 or higher.
+     * The records are sent without lingering, and are stored together or not at all.
      *
      * <p>The future has the metadata of the last record. It fails with
      * {@link io.varve.client.errors.OffsetMismatchException} if the partition has grown beyond the expected offset, and
@@ -71,18 +70,14 @@ public interface Producer<K, V> extends AutoCloseable {
      *
      * @throws IllegalStateException if the producer is closed, is not idempotent, or has a transactional id
      */
-    default CompletableFuture<RecordMetadata> sendIf(ConditionalAppend<K, V> append) {
-        throw unsupported("sendIf");
-    }
+    CompletableFuture<RecordMetadata> sendIf(ConditionalAppend<K, V> append);
 
     /**
      * Appends like {@link #sendIf}, and blocks until the records are acknowledged or have failed.
      *
      * @throws VarveException if the append fails
      */
-    default RecordMetadata sendIfSync(ConditionalAppend<K, V> append) {
-        throw unsupported("sendIfSync");
-    }
+    RecordMetadata sendIfSync(ConditionalAppend<K, V> append);
 
     /**
      * Begins a transaction. A producer has one at a time. The first call registers the
@@ -92,9 +87,7 @@ public interface Producer<K, V> extends AutoCloseable {
      * @throws VarveException if the id cannot be registered, or the previous transaction cannot be ended
      * @throws IllegalStateException if the producer is closed, has no transactional id, or has an open transaction
      */
-    default Transaction<K, V> begin() {
-        throw unsupported("begin");
-    }
+    Transaction<K, V> begin();
 
     /**
      * Sends all buffered records without lingering, and blocks until every record that was sent before this call has
@@ -133,9 +126,4 @@ public interface Producer<K, V> extends AutoCloseable {
      *     from its future nor attached a handler. {@code thenAccept} is no handler. Records with a callback and those of transactions do not count
      */
     void close(Duration timeout);
-
-    private static UnsupportedOperationException unsupported(String method) {
-        return new UnsupportedOperationException(
-                method + " is not supported by this implementation of Producer: use VarveClient.producer()");
-    }
 }

@@ -8,8 +8,6 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.varve.client.PartitionQuery.Condition;
 import io.varve.client.errors.LeaderNotAvailableException;
 import io.varve.client.errors.UnknownTopicOrPartitionException;
-import io.varve.proto.v1.ElectLeadersRequest;
-import io.varve.proto.v1.ListPartitionsRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -139,23 +137,5 @@ class AdminClusterTest extends NodeFixture {
         assertThat(admin.electPreferredLeaders().join())
                 .extracting(ElectionResult::partition)
                 .containsExactly(T0);
-    }
-
-    @Test
-    @SuppressWarnings("deprecation") // Released methods must keep working.
-    void shouldKeepTheDeprecatedProtobufMethodsWorking() {
-        assertThat(admin.describe().join().getHealthy()).isTrue();
-        assertThat(admin.describeQuorum().join().getMembersCount()).isEqualTo(2);
-        assertThat(admin.listNodes().join().getNodesCount()).isEqualTo(2);
-        assertThat(admin.listPartitions(ListPartitionsRequest.getDefaultInstance())
-                        .join()
-                        .getPartitionsCount())
-                .isEqualTo(2);
-        assertThat(admin.describePartition(TopicPartition.of("nope", 0)).join().hasError())
-                .isTrue();
-        assertThat(admin.electLeaders(ElectLeadersRequest.getDefaultInstance())
-                        .join()
-                        .getResultsList())
-                .isEmpty();
     }
 }

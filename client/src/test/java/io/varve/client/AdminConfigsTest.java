@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.client.errors.UnknownTopicOrPartitionException;
-import io.varve.proto.v1.AlterTopicConfigsRequest;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -79,18 +78,5 @@ class AdminConfigsTest extends NodeFixture {
         assertThat(admin.listNodeConfigKeys().join())
                 .extracting(ConfigKey::name)
                 .containsExactly("node.id");
-    }
-
-    @Test
-    @SuppressWarnings("deprecation") // Released methods must keep working.
-    void shouldKeepTheDeprecatedProtobufMethodsWorking() {
-        assertThat(admin.describeTopics(List.of("t", "nope")).join().getTopicsCount())
-                .isEqualTo(2);
-        assertThat(admin.alterTopics(AlterTopicConfigsRequest.getDefaultInstance())
-                        .join()
-                        .getResultsList())
-                .isEmpty();
-        assertThat(admin.describeNode(7).join().getNodeId()).isEqualTo(7);
-        assertThat(admin.keys().join().getTopicKeysCount()).isEqualTo(1);
     }
 }

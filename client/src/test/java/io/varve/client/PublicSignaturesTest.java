@@ -4,7 +4,6 @@ package io.varve.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.client.errors.TimeoutException;
-import java.lang.reflect.AccessibleObject;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Member;
@@ -21,7 +20,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks that only deprecated methods expose internal or third-party types, as the package's documentation promises. */
+/** Checks that no public member exposes internal or third-party types, as the package's documentation promises. */
 class PublicSignaturesTest {
     private static final List<String> PACKAGES = List.of("io.varve.client", "io.varve.client.errors");
     private static final Pattern QUALIFIED_NAME = Pattern.compile("\\w+(?:[.][\\w$]+)+");
@@ -32,7 +31,7 @@ class PublicSignaturesTest {
     private static final List<Class<?>> ADAPTERS = List.of(OpenTelemetryTracing.class, VarveClientMetrics.class);
 
     @Test
-    void shouldShowNoTypesButJavasAndItsOwnExceptInDeprecatedMethods() throws Exception {
+    void shouldShowNoTypesButJavasAndItsOwn() throws Exception {
         List<Class<?>> types = publicTypes();
         assertThat(types).contains(AdminCluster.class, PartitionDescription.Offsets.class, TimeoutException.class);
         List<String> offenders = types.stream()
@@ -83,9 +82,9 @@ class PublicSignaturesTest {
                 .flatMap(signatures -> signatures);
     }
 
-    private static <T extends AccessibleObject & Member> Stream<T> shown(T[] members) {
+    private static <T extends Member> Stream<T> shown(T[] members) {
         return Arrays.stream(members)
                 .filter(member -> (member.getModifiers() & (Modifier.PUBLIC | Modifier.PROTECTED)) != 0)
-                .filter(member -> !member.isSynthetic() && !member.isAnnotationPresent(Deprecated.class));
+                .filter(member -> !member.isSynthetic());
     }
 }

@@ -18,11 +18,8 @@ import java.util.stream.Stream;
 
 /**
  * Describes a Java API as lines of the form {@code TYPE: FACT}. Each line is something that a program may rely on, so a compatible change only adds lines.
- * The exception is a {@code requires} line, which names a method that a program's own subtype has to implement: that kind may go, but must not be added.
  */
 final class ApiSignatures {
-    private static final String REQUIRES = ": requires ";
-
     private ApiSignatures() {}
 
     static SortedSet<String> of(Collection<Class<?>> types) {
@@ -37,15 +34,10 @@ final class ApiSignatures {
 
     /** Returns the changes that break a program that was written against the released lines. */
     static List<String> breaks(Collection<String> released, Set<String> current) {
-        List<String> breaks = new ArrayList<>();
-        released.stream()
-                .filter(line -> !line.contains(REQUIRES) && !current.contains(line))
-                .forEach(line -> breaks.add("removed or changed: " + line));
-        current.stream()
-                .filter(line -> line.contains(REQUIRES) && !released.contains(line))
-                .filter(line -> released.contains(line.substring(0, line.indexOf(REQUIRES)) + ": can be extended"))
-                .forEach(line -> breaks.add("needs a default implementation: " + line));
-        return breaks;
+        return released.stream()
+                .filter(line -> !current.contains(line))
+                .map(line -> "removed or changed: " + line)
+                .toList();
     }
 
     private static List<String> facts(Class<?> type) {
@@ -55,8 +47,7 @@ final class ApiSignatures {
         Stream.concat(Stream.ofNullable(type.getGenericSuperclass()), Stream.of(type.getGenericInterfaces()))
                 .filter(parent -> parent != Object.class)
                 .forEach(parent -> facts.add("extends " + parent.getTypeName()));
-        boolean extensible = isExtensible(type);
-        if (extensible) {
+        if (isExtensible(type)) {
             facts.add("can be extended");
         }
         for (Field field : visible(type.getDeclaredFields())) {
@@ -70,9 +61,6 @@ final class ApiSignatures {
             String call = method.getName() + list(method.getGenericParameterTypes());
             facts.add(access(method) + method.getGenericReturnType().getTypeName() + " " + call
                     + thrown(method.getGenericExceptionTypes()));
-            if (extensible && Modifier.isAbstract(method.getModifiers()) && method.getDefaultValue() == null) {
-                facts.add("requires " + call);
-            }
         }
         return facts;
     }

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Programs that were written against the released client, test kit and starter still compile and link. The file holds the API of the latest release. When a release is
- * cut, {@code -Dupdate-released-api} adds what is new to it.
+ * Finds accidental changes to the API of the client, the test kit and the starter. The file holds the API of the latest release, without the members that
+ * were removed on purpose since then. When a release is cut, {@code -Dupdate-released-api} adds what is new to it. An interface may gain an abstract method.
  */
 @Tag("slow")
 public class ReleasedApiTest {
@@ -38,8 +38,6 @@ public class ReleasedApiTest {
                         .toList());
 
         assertThat(ApiSignatures.breaks(new TreeSet<>(Files.readAllLines(RELEASED)), current))
-                // Programs only call the admin interfaces, so their new methods need no default.
-                .filteredOn(change -> !change.startsWith("needs a default implementation: Admin"))
                 .as(
                         "changes that break released programs; if users gain from one, give its upgrade step in the changelog, and update released-api.txt")
                 .isEmpty();
@@ -50,12 +48,6 @@ public class ReleasedApiTest {
 
     public interface Released {
         int size();
-    }
-
-    public interface WithDefaultMethod {
-        int size();
-
-        default void clear() {}
     }
 
     public interface WithAbstractMethod {
@@ -73,14 +65,8 @@ public class ReleasedApiTest {
     }
 
     @Test
-    void shouldAllowAnAddedDefaultMethod() {
-        assertThat(breaksOf(WithDefaultMethod.class)).isEmpty();
-    }
-
-    @Test
-    void shouldFindAnAddedAbstractMethod() {
-        assertThat(breaksOf(WithAbstractMethod.class))
-                .containsExactly("needs a default implementation: Type: requires clear()");
+    void shouldAllowAnAddedMethod() {
+        assertThat(breaksOf(WithAbstractMethod.class)).isEmpty();
     }
 
     @Test

@@ -34,19 +34,13 @@ import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.AcknowledgeDataLossRequest;
 import io.varve.proto.v1.ChangeVotersRequest;
 import io.varve.proto.v1.DescribeClusterRequest;
-import io.varve.proto.v1.DescribeClusterResponse;
-import io.varve.proto.v1.DescribePartitionResponse;
 import io.varve.proto.v1.DescribeQuorumRequest;
-import io.varve.proto.v1.DescribeQuorumResponse;
 import io.varve.proto.v1.ElectLeadersRequest;
-import io.varve.proto.v1.ElectLeadersResponse;
 import io.varve.proto.v1.ElectionType;
 import io.varve.proto.v1.ExplainRequest;
 import io.varve.proto.v1.ListDataLossRequest;
 import io.varve.proto.v1.ListNodesRequest;
-import io.varve.proto.v1.ListNodesResponse;
 import io.varve.proto.v1.ListPartitionsRequest;
-import io.varve.proto.v1.ListPartitionsResponse;
 import io.varve.proto.v1.PartitionFilter;
 import io.varve.proto.v1.RaiseFeatureLevelRequest;
 import io.varve.proto.v1.RaiseFeatureLevelResponse;
@@ -235,41 +229,5 @@ final class GrpcCluster implements AdminCluster {
             waitsFor.accept(answer.getMessage());
             return changeVoters(request.toBuilder().setAgain(true).build(), waitsFor);
         }));
-    }
-
-    @Override
-    @Deprecated
-    public CompletableFuture<DescribeClusterResponse> describe() {
-        return messages.call(getDescribeClusterMethod());
-    }
-
-    @Override
-    @Deprecated
-    public CompletableFuture<DescribeQuorumResponse> describeQuorum() {
-        return messages.call(getDescribeQuorumMethod());
-    }
-
-    @Override
-    @Deprecated
-    public CompletableFuture<ListNodesResponse> listNodes() {
-        return messages.call(getListNodesMethod());
-    }
-
-    @Override
-    @Deprecated
-    public CompletableFuture<ListPartitionsResponse> listPartitions(ListPartitionsRequest request) {
-        return Pages.partitions(messages, request);
-    }
-
-    @Override
-    @Deprecated
-    public CompletableFuture<DescribePartitionResponse> describePartition(TopicPartition partition) {
-        return messages.call(getDescribePartitionMethod(), Requests.describePartition(partition));
-    }
-
-    @Override
-    @Deprecated
-    public CompletableFuture<ElectLeadersResponse> electLeaders(ElectLeadersRequest request) {
-        return messages.call(getElectLeadersMethod(), request);
     }
 }

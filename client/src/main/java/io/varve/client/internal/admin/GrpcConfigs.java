@@ -19,12 +19,8 @@ import io.varve.client.internal.messages.AdminMessages;
 import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.AlterClusterConfigsRequest;
 import io.varve.proto.v1.AlterTopicConfigsRequest;
-import io.varve.proto.v1.AlterTopicConfigsResponse;
 import io.varve.proto.v1.DescribeClusterConfigsRequest;
-import io.varve.proto.v1.DescribeNodeConfigsResponse;
-import io.varve.proto.v1.DescribeTopicConfigsResponse;
 import io.varve.proto.v1.ListConfigKeysRequest;
-import io.varve.proto.v1.ListConfigKeysResponse;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -132,29 +128,5 @@ final class GrpcConfigs implements AdminConfigs {
                 getListConfigKeysMethod(),
                 ListConfigKeysRequest.getDefaultInstance(),
                 answer -> ConfigAnswers.keys(answer.getNodeKeysList()));
-    }
-
-    @Override
-    @Deprecated
-    public CompletableFuture<DescribeTopicConfigsResponse> describeTopics(Collection<String> topics) {
-        return messages.call(getDescribeTopicConfigsMethod(), Requests.describeTopicConfigs(topics));
-    }
-
-    @Override
-    @Deprecated
-    public CompletableFuture<AlterTopicConfigsResponse> alterTopics(AlterTopicConfigsRequest request) {
-        return messages.call(getAlterTopicConfigsMethod(), request);
-    }
-
-    @Override
-    @Deprecated
-    public CompletableFuture<DescribeNodeConfigsResponse> describeNode(int nodeId) {
-        return messages.call(getDescribeNodeConfigsMethod(), Requests.describeNodeConfigs(nodeId));
-    }
-
-    @Override
-    @Deprecated
-    public CompletableFuture<ListConfigKeysResponse> keys() {
-        return messages.call(getListConfigKeysMethod());
     }
 }

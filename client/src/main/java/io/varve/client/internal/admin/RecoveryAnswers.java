@@ -83,7 +83,8 @@ final class RecoveryAnswers {
                         notice.getElections(),
                         notice.getFirstOffsetAtRisk(),
                         notice.getLogEndOffset(),
-                        notice.getKnownLostRecords()))
+                        notice.getKnownLostRecords(),
+                        notice.getAbandonedOffsets()))
                 .toList();
     }
 }

@@ -4,6 +4,7 @@ package io.varve.client.internal.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.client.ConfigValue;
+import io.varve.client.DataLossNotice;
 import io.varve.client.GroupState;
 import io.varve.client.NodeDescription;
 import io.varve.client.PartitionQuery;
@@ -45,6 +46,19 @@ class AnswersTest {
                 .map(Enum::name)
                 .toList();
         assertThat(unknown).containsExactly(prefix + "UNSPECIFIED", "UNRECOGNIZED");
+    }
+
+    @Test
+    void shouldKeepTheAbandonedOffsetsOfANoticeApartFromItsLostRecords() {
+        var notice = io.varve.proto.v1.DataLossNotice.newBuilder()
+                .setTopic("t")
+                .setKnownLostRecords(3)
+                .setAbandonedOffsets(15)
+                .build();
+
+        assertThat(RecoveryAnswers.notices(List.of(notice)).getFirst())
+                .returns(3L, DataLossNotice::knownLostRecords)
+                .returns(15L, DataLossNotice::abandonedOffsets);
     }
 
     @Test
