@@ -9,6 +9,5 @@ scrape_configs:
     scheme: https
     tls_config: {ca_file: /run/secrets/varve/ca.crt}
     authorization: {credentials_file: /run/secrets/varve/metrics.token}
-    params: {deprecated: ["false"]}
     static_configs:
       - targets: ["varve-1:7180", "varve-2:7180", "varve-3:7180"]

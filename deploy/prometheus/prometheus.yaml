@@ -6,6 +6,5 @@ global:
 rule_files: [alarms.yaml]
 scrape_configs:
   - job_name: varve
-    params: {deprecated: ["false"]}
     static_configs:
       - targets: ["varve-1:7180", "varve-2:7180", "varve-3:7180"]

@@ -19,7 +19,6 @@ spec:
     # Only the headless service has this port. It also lists the pods that are not ready, which the alerts must see.
     - port: http
       interval: {{ $values.interval | default "15s" | quote }}
-      params: {deprecated: ["false"]}
       # A pod's address changes when it is replaced, and its name does not.
       relabelings:
         - {action: replace, sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance}

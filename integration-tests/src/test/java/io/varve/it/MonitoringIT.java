@@ -82,12 +82,11 @@ class MonitoringIT {
             }
             StringBuilder all = new StringBuilder();
             for (int node = 1; node <= 3; node++) {
-                Path scrape = Files.writeString(
-                        directory.resolve("scrape"), get(nodes.http(node) + "metrics?deprecated=false"));
+                Path scrape = Files.writeString(directory.resolve("scrape"), get(nodes.http(node) + "metrics"));
                 assertThat(Commands.run(
                                 List.of("sh", "-c", "\"$0\" check metrics <\"$1\"", promtool, scrape.toString())))
                         .isEmpty();
-                all.append(get(nodes.http(node) + "metrics"));
+                all.append(Files.readString(scrape));
             }
             assertDocumented(all.toString());
 
@@ -136,8 +135,7 @@ class MonitoringIT {
         String rows = Pattern.compile("# HELP (\\w+) (.*)\n# TYPE \\w+ (\\w+)\n(.*)")
                 .matcher(scrapes)
                 .results()
-                .filter(metric ->
-                        metric.group(1).startsWith("varve_") || metric.group(2).startsWith("deprecated"))
+                .filter(metric -> metric.group(1).startsWith("varve_"))
                 .filter(metric -> !metric.group(1).endsWith("_seconds_max"))
                 .map(metric -> "| `%s` | %s | %s | %s |\n"
                         .formatted(metric.group(1), metric.group(3), labels(metric.group(4)), metric.group(2)))

@@ -5,7 +5,6 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.varve.loop.BoundedPool;
 import io.varve.node.health.NodeHealth;
-import io.varve.node.metrics.NodeMetrics;
 import io.varve.transport.ConnectionBudget;
 import io.varve.transport.ConnectionLimit;
 import io.varve.transport.ListenerSocket;
@@ -146,12 +145,7 @@ public final class HttpEndpoint implements AutoCloseable {
                     : HttpReply.text(401, "metrics need the bearer token in this node's http.token.file")
                             .with("WWW-Authenticate", "Bearer");
         }
-        String scrape = metrics.get();
-        boolean onlyCurrent = "deprecated=false".equalsIgnoreCase(call.query());
-        return HttpReply.of(
-                200,
-                "text/plain; version=0.0.4; charset=utf-8",
-                onlyCurrent ? NodeMetrics.withoutDeprecated(scrape) : scrape);
+        return HttpReply.of(200, "text/plain; version=0.0.4; charset=utf-8", metrics.get());
     }
 
     private static HttpHandler get(Executor threads, Function<HttpCall, HttpReply> answer) {

@@ -12,6 +12,7 @@ import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
 import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
+import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.prometheus.metrics.model.registry.MultiCollector;
@@ -19,6 +20,7 @@ import io.varve.node.health.RecentRefusals;
 import io.varve.proto.v1.NodeTraffic;
 import io.varve.transport.BufferPool;
 import java.lang.management.ManagementFactory;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,6 +28,10 @@ import org.slf4j.LoggerFactory;
 /** The node's registry, with the metrics of the process and the JVM in it. <i>Thread-safe.</i> */
 public final class NodeMetrics implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RecentRefusals.class);
+
+    /** Prometheus' conventions refuse these names, which have a unit other than seconds, or a histogram's suffix. */
+    private static final Set<String> UNCONVENTIONAL =
+            Set.of("process.cpu.time", "system.cpu.count", "varve.disk.throttle.ms");
 
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final JvmGcMetrics gc = new JvmGcMetrics();
@@ -35,7 +41,7 @@ public final class NodeMetrics implements AutoCloseable {
     private final MqttMetrics mqtt;
 
     public NodeMetrics(int nodeId, String version) {
-        registry.config().meterFilter(new ReplacedNames());
+        registry.config().meterFilter(MeterFilter.deny(id -> UNCONVENTIONAL.contains(id.getName())));
         times = new LatencyMetrics(registry);
         refusals = new RecentRefusals(nodeId, System::nanoTime, line -> LOG.warn("{}", line));
         mqtt = new MqttMetrics(registry, refusals);
@@ -60,7 +66,7 @@ public final class NodeMetrics implements AutoCloseable {
                 .register(registry);
     }
 
-    /** Adds conventional names for Micrometer's metrics that are in nanoseconds or have a histogram's suffix. */
+    /** Replaces the {@link #UNCONVENTIONAL} metrics. */
     private void bindUnderCustomaryNames() {
         if (ManagementFactory.getOperatingSystemMXBean() instanceof com.sun.management.OperatingSystemMXBean system) {
             FunctionCounter.builder("process.cpu.seconds", system, s -> s.getProcessCpuTime() / 1e9)
@@ -114,21 +120,6 @@ public final class NodeMetrics implements AutoCloseable {
     /** Returns all metrics in Prometheus' text format. */
     public String scrape() {
         return registry.scrape();
-    }
-
-    /** Removes the deprecated metrics from a scrape. */
-    public static String withoutDeprecated(String scrape) {
-        StringBuilder kept = new StringBuilder();
-        boolean isDeprecated = false;
-        for (String line : scrape.lines().toList()) {
-            if (line.startsWith("# HELP ")) {
-                isDeprecated = line.contains(" " + ReplacedNames.DEPRECATED);
-            }
-            if (!isDeprecated) {
-                kept.append(line).append('\n');
-            }
-        }
-        return kept.toString();
     }
 
     @Override

@@ -232,7 +232,7 @@ class ClusterNodeTest {
                     .contains("varve_partitions_leading 3.0")
                     .contains("varve_calls_total{method=\"varve.v1.TopicService/CreateTopics\",status=\"OK\"} 2.0")
                     .contains("jvm_memory_used_bytes")
-                    .contains("varve_disk_throttle_ms") // released
+                    .doesNotContain("varve_disk_throttle_ms", "process_cpu_time_ns", "system_cpu_count")
                     .satisfies(scrape -> assertThat(MetricNames.faults(scrape)).isEmpty());
         }
     }

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Checks a scrape as {@code promtool check metrics} does, so that it need not be installed. Deprecated names are exempt. Stateless. */
+/** Checks a scrape as {@code promtool check metrics} does, so that it need not be installed. Stateless. */
 public final class MetricNames {
 
     private static final Pattern SERIES_OF_HISTOGRAM = Pattern.compile(".*_(count|sum|bucket)");
@@ -58,9 +58,7 @@ public final class MetricNames {
             if (meaning.isBlank()) {
                 faults.add(name + " has no help");
             }
-            if (!meaning.startsWith(ReplacedNames.DEPRECATED)) {
-                check(name, type, faults);
-            }
+            check(name, type, faults);
         });
         return faults;
     }
