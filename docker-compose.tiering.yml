@@ -3,7 +3,6 @@
 #   ./compose-features add tiering
 #   docker compose up -d
 #
-# It is a separate file because the nodes of older images refuse the setting.
 # docker compose down --volumes also deletes this volume, and with it the backups.
 
 x-tiering: &tiering

@@ -20,15 +20,13 @@ x-environment: &environment
   VARVE_NODE_PEER_BIND: 0.0.0.0:7172
   VARVE_NODE_RAFT_BIND: 0.0.0.0:7173
   VARVE_NODE_LOG_LEVEL: ${VARVE_LOG_LEVEL:-info}
-  # Older images do not know these settings, and ignore them in the VARVE_DEFAULT_ form.
-  # docs/containers.md explains how to rebuild the image after a git pull.
-  VARVE_DEFAULT_AUTO_CREATE_TOPICS_ENABLE: ${VARVE_AUTO_CREATE_TOPICS:-true}
+  VARVE_NODE_AUTO_CREATE_TOPICS_ENABLE: ${VARVE_AUTO_CREATE_TOPICS:-true}
   # Connections through a published port do not come from the container's loopback address.
-  VARVE_DEFAULT_CONSOLE_CLIENTS: ${VARVE_CONSOLE_CLIENTS:-any}
+  VARVE_NODE_CONSOLE_CLIENTS: ${VARVE_CONSOLE_CLIENTS:-any}
   # Set it to false for a read-only console.
-  VARVE_CONSOLE_ACTIONS: ${VARVE_CONSOLE_ACTIONS:-true}
+  VARVE_NODE_CONSOLE_ACTIONS: ${VARVE_CONSOLE_ACTIONS:-true}
   # Allows varve mirror create --source. Set it to false to accept only source files.
-  VARVE_MIRROR_BOOTSTRAP: ${VARVE_MIRROR_BOOTSTRAP:-true}
+  VARVE_NODE_MIRROR_ALLOW_BOOTSTRAP: ${VARVE_MIRROR_BOOTSTRAP:-true}
   # Set it to none to start a node as a non-voter although the list of voters above names it.
   VARVE_INITIAL_VOTERS: ${VARVE_INITIAL_VOTERS:-}
   # The bootstrap addresses of the varve command inside a container (docker-compose exec varve-1 varve ...).

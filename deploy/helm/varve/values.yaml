@@ -134,9 +134,6 @@ minReadySeconds: 30
 rollout:
   # Also replace a node whose restart always causes downtime, such as the node with the only replica of a partition.
   allowDowntime: false
-  # The image tag of the rollout pod and of the nodes' init container. Default: image.tag. Set it when the nodes run an
-  # image that is older than this chart.
-  imageTag: ""
   # The resources of the rollout pod. Default: requests of 50m CPU and 192Mi, and a limit of 512Mi.
   resources: {}
 

@@ -1,17 +1,17 @@
 {{/* SPDX-License-Identifier: Apache-2.0 */}}
 {{/*
-The section "external" with its defaults, as YAML; empty while it is disabled. Values that are reused from an older chart
-lack the section, so its defaults are repeated here. discoverHost and discoverPorts say what a pod must ask the API server.
+What follows from the section "external", as YAML; empty while it is disabled.
+discoverHost and discoverPorts say what a pod must ask the API server.
 */}}
 {{- define "varve.external" -}}
 {{- with .Values.external }}
 {{- if .enabled }}
-{{- $type := .type | default "LoadBalancer" }}
+{{- $type := .type }}
 {{- $isNodePort := eq $type "NodePort" }}
 {{- $discoverHost := not (or .hosts .domain) }}
 {{- $nodes := int $.Values.nodes }}
-{{- $grpc := int (.nodePorts).grpc }}
-{{- $kafka := int (.nodePorts).kafka }}
+{{- $grpc := int .nodePorts.grpc }}
+{{- $kafka := int .nodePorts.kafka }}
 {{- if and .hosts .domain }}
 {{- fail "set either external.hosts or external.domain, but not both" }}
 {{- end }}
@@ -37,11 +37,11 @@ grpcNodePort: {{ $grpc }}
 kafkaNodePort: {{ $kafka }}
 discoverHost: {{ $discoverHost }}
 discoverPorts: {{ and $isNodePort (not $grpc) }}
-machineAddress: {{ ternary (.machineAddress | default "ExternalIP") "" (and $isNodePort $discoverHost) | quote }}
+machineAddress: {{ ternary .machineAddress "" (and $isNodePort $discoverHost) | quote }}
 {{- /* With Local, a node port answers only on the pod's own machine, which a given host need not be. */}}
 trafficPolicy: {{ .trafficPolicy | default (ternary "Cluster" "Local" (and $isNodePort (not $discoverHost))) }}
-bootstrap: {{ ne (toString .bootstrap) "false" }}
-tlsSecret: {{ .tlsSecret | default "" | quote }}
+bootstrap: {{ .bootstrap }}
+tlsSecret: {{ .tlsSecret | quote }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -59,8 +59,8 @@ tlsSecret: {{ .tlsSecret | default "" | quote }}
 {{/* The options of "varve kubernetes discover", one on each line; empty if a pod needs nothing from the API server. */}}
 {{- define "varve.discoverOptions" -}}
 {{- $external := include "varve.external" . | fromYaml }}
-{{- if (.Values.rack).enabled }}
-- --rack-label={{ .Values.rack.label | default "topology.kubernetes.io/zone" }}
+{{- if .Values.rack.enabled }}
+- --rack-label={{ .Values.rack.label }}
 {{- end }}
 {{- if $external.machineAddress }}
 - --machine-address={{ $external.machineAddress }}
@@ -75,7 +75,7 @@ tlsSecret: {{ .tlsSecret | default "" | quote }}
 
 {{/* Not empty if a pod must read its Kubernetes node. */}}
 {{- define "varve.readsMachine" -}}
-{{- if or (.Values.rack).enabled (include "varve.external" . | fromYaml).machineAddress }}true{{ end }}
+{{- if or .Values.rack.enabled (include "varve.external" . | fromYaml).machineAddress }}true{{ end }}
 {{- end }}
 
 {{/* Not empty if a pod must read its external service. */}}

@@ -1,10 +1,10 @@
 {{/* SPDX-License-Identifier: Apache-2.0 */}}
-{{/* The port of each enabled MQTT protocol, as YAML. Values that are reused from an older chart have no mqtt section. */}}
+{{/* The port of each enabled MQTT protocol, as YAML. */}}
 {{- define "varve.mqttPorts" -}}
-{{- if (.Values.mqtt).enabled }}
+{{- if .Values.mqtt.enabled }}
 mqtt: {{ ternary 1883 8883 .Values.security.open }}
 {{- end }}
-{{- if (.Values.mqtt).webSocket }}
+{{- if .Values.mqtt.webSocket }}
 mqtt-ws: {{ ternary 8083 8084 .Values.security.open }}
 {{- end }}
 {{- end }}

@@ -20,13 +20,8 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{ .Values.clusterId | default (printf "%s/%s" .Release.Namespace .Release.Name | sha256sum | trunc 16 | b64enc | trimSuffix "==") }}
 {{- end }}
 
-{{- define "varve.repository" -}}
-{{ required "set image.repository to the repository that you pushed Varve's image to" .Values.image.repository }}
-{{- end }}
-
-{{/* The image of the containers that run "varve kubernetes". */}}
-{{- define "varve.toolImage" -}}
-{{ include "varve.repository" . }}:{{ (.Values.rollout).imageTag | default .Values.image.tag | default .Chart.AppVersion }}
+{{- define "varve.image" -}}
+{{ required "set image.repository to the repository that you pushed Varve's image to" .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
 {{- end }}
 
 {{/* They differ from the labels of nodes, so that the services and the disruption budget do not select these pods. */}}

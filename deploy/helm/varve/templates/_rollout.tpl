@@ -2,11 +2,9 @@
 {{/*
 The specification of a pod that runs a command of "varve kubernetes". It takes root, args, and optionally readyFile
 and secretsOptional.
-After helm upgrade --reuse-values, .Values.rollout may be absent.
 */}}
 {{- define "varve.rolloutPod" -}}
 {{- $values := .root.Values }}
-{{- $rollout := $values.rollout | default dict }}
 {{- $secret := $values.security.secret }}
 {{- $nodes := list }}
 {{- range $i := until (int $values.nodes) }}
@@ -27,7 +25,7 @@ securityContext:
   seccompProfile: {type: RuntimeDefault}
 containers:
   - name: varve
-    image: {{ include "varve.toolImage" .root | quote }}
+    image: {{ include "varve.image" .root | quote }}
     imagePullPolicy: {{ $values.image.pullPolicy }}
     command: [varve, kubernetes]
     args: {{ concat .args (ternary list (list "--ca=/etc/varve-secret/ca.crt" "--admin-file=/etc/varve-secret/admin") (empty $secret)) | toJson }}
@@ -40,7 +38,7 @@ containers:
       exec: {command: [test, -e, {{ . }}]}
       periodSeconds: 5
     {{- end }}
-    resources: {{ $rollout.resources | default (dict "requests" (dict "cpu" "50m" "memory" "192Mi") "limits" (dict "memory" "512Mi")) | toJson }}
+    resources: {{ $values.rollout.resources | default (dict "requests" (dict "cpu" "50m" "memory" "192Mi") "limits" (dict "memory" "512Mi")) | toJson }}
     terminationMessagePolicy: FallbackToLogsOnError
     securityContext:
       allowPrivilegeEscalation: false
@@ -55,7 +53,7 @@ volumes:
   - {name: tmp, emptyDir: {}}
   {{- if $secret }}
   - name: secret
-    {{- if ($values.certManager).enabled }}
+    {{- if $values.certManager.enabled }}
     projected:
       defaultMode: 288 # r--r-----
       sources:

@@ -1,17 +1,16 @@
 {{/* SPDX-License-Identifier: Apache-2.0 */}}
 {{/*
-The shell commands that derive the settings in which the pods differ; empty if there are none. They are in the chart, and
-not in the image, so that they also work with an older image.
+The shell commands that derive the settings in which the pods differ; empty if there are none.
 */}}
 {{- define "varve.start" -}}
 {{- if .Values.security.secret }}
-{{- $directory := ternary "/etc/varve-tls" "/etc/varve-secret" (not (empty (.Values.certManager).enabled)) }}
+{{- $directory := ternary "/etc/varve-tls" "/etc/varve-secret" .Values.certManager.enabled }}
 mkdir -p /tmp/tls
-ln -sf {{ $directory }}/{{ if and (.Values.certManager).enabled (not .Values.certManager.caSecret) }}"ca-${VARVE_NODE_NODE_ID}.crt"{{ else }}ca.crt{{ end }} /tmp/tls/ca.crt
+ln -sf {{ $directory }}/{{ if and .Values.certManager.enabled (not .Values.certManager.caSecret) }}"ca-${VARVE_NODE_NODE_ID}.crt"{{ else }}ca.crt{{ end }} /tmp/tls/ca.crt
 ln -sf "{{ $directory }}/node-${VARVE_NODE_NODE_ID}.crt" /tmp/tls/tls.crt
 ln -sf "{{ $directory }}/node-${VARVE_NODE_NODE_ID}.key" /tmp/tls/tls.key
 {{- end }}
-{{- if (.Values.rack).enabled }}
+{{- if .Values.rack.enabled }}
 read -r VARVE_NODE_NODE_RACK </run/varve/rack
 export VARVE_NODE_NODE_RACK
 {{- end }}
@@ -41,7 +40,7 @@ VARVE_NODE_LISTENERS+=",kafka-external:kafka=0.0.0.0:9094@$host:$kafka{{ $option
 
 {{/* The secret whose ca.crt verifies the nodes, for pods other than the nodes. */}}
 {{- define "varve.caSecret" -}}
-{{- if (.Values.certManager).enabled }}
+{{- if .Values.certManager.enabled }}
 {{- .Values.certManager.caSecret | default (print .Release.Name "-1-tls") }}
 {{- else }}
 {{- .Values.security.secret }}

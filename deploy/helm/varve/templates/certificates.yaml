@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-{{- $values := .Values.certManager | default dict }}
+{{- $values := .Values.certManager }}
 {{- if and $values.enabled .Values.security.open }}
 {{- fail "certManager.enabled needs security.secret, with the keys admin and token, because security.open disables TLS" }}
 {{- end }}
-{{- if and $values.createCa (or (not $values.enabled) ($values.issuerRef).name) }}
+{{- if and $values.createCa (or (not $values.enabled) $values.issuerRef.name) }}
 {{- fail "certManager.createCa needs certManager.enabled, and replaces certManager.issuerRef" }}
 {{- end }}
-{{- $issuer := $values.issuerRef | default dict }}
+{{- $issuer := $values.issuerRef }}
 {{- if $values.createCa }}
 {{- $ca := print .Release.Name "-ca" }}
 {{- $issuer = dict "kind" "Issuer" "name" $ca }}
@@ -57,7 +57,7 @@ spec:
 {{- end }}
 {{- $hosts := list }}
 {{- $addresses := list }}
-{{- range concat $names ($values.extraNames | default list) | compact | uniq }}
+{{- range concat $names $values.extraNames | compact | uniq }}
 {{- if regexMatch "^[0-9.]+$|:" . }}
 {{- $addresses = append $addresses . }}
 {{- else }}
@@ -80,7 +80,7 @@ spec:
   # This name authenticates the node to the others, to which it is both a server and a client.
   uris: ["varve:node:{{ $node }}"]
   usages: [digital signature, key encipherment, server auth, client auth]
-  privateKey: {algorithm: {{ $values.keyAlgorithm | default "ECDSA" }}, rotationPolicy: Always}
+  privateKey: {algorithm: {{ $values.keyAlgorithm }}, rotationPolicy: Always}
   {{- with $values.duration }}
   duration: {{ . | quote }}
   {{- end }}

@@ -2,7 +2,7 @@
 {{- if include "varve.discoverOptions" . }}
 {{- $name := print .Release.Name "-discover" }}
 {{- $subjects := list (dict "kind" "ServiceAccount" "name" $name "namespace" .Release.Namespace) }}
-{{- with (.Values.remote).serviceAccountName }}
+{{- with .Values.remote.serviceAccountName }}
 {{- /* The pods run as this account. The other one remains for pods that have not been replaced yet. */}}
 {{- $subjects = append $subjects (dict "kind" "ServiceAccount" "name" . "namespace" $.Release.Namespace) }}
 {{- end }}

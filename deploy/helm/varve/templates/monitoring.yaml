@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-{{- $values := .Values.monitoring | default dict }}
+{{- $values := .Values.monitoring }}
 {{- $labels := include "varve.labels" . | fromYaml }}
 {{- range $name, $value := $values.labels }}
 {{- $_ := set $labels $name (toString $value) }}
@@ -18,7 +18,7 @@ spec:
   endpoints:
     # Only the headless service has this port. It also lists the pods that are not ready, which the alerts must see.
     - port: http
-      interval: {{ $values.interval | default "15s" | quote }}
+      interval: {{ $values.interval | quote }}
       # A pod's address changes when it is replaced, and its name does not.
       relabelings:
         - {action: replace, sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance}

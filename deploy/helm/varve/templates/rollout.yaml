@@ -2,7 +2,7 @@
 {{- if eq .Values.updateStrategy "RollingUpdate" }}
 {{- $readyFile := "/tmp/complete" }}
 {{- $args := list "rollout" .Release.Name "--ready-file" $readyFile }}
-{{- if (.Values.rollout | default dict).allowDowntime }}
+{{- if .Values.rollout.allowDowntime }}
 {{- $args = append $args "--allow-downtime" }}
 {{- end }}
 # Replaces the outdated pods of the StatefulSet, each only while the quorum and every minimum ISR hold without its node.

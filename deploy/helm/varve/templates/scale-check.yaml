@@ -1,9 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 {{- $replicas := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name | dig "spec" "replicas" 0 | int }}
 {{- $isLower := gt $replicas (int .Values.nodes) }}
-{{- if and $isLower (not (lookup "v1" "ServiceAccount" .Release.Namespace (print .Release.Name "-rollout"))) }}
-{{- fail (printf "the installed chart cannot check whether going from %d to %d nodes is safe: upgrade with nodes=%d first" $replicas (int .Values.nodes) $replicas) }}
-{{- end }}
 # Kubernetes deletes surplus pods at once, so this hook fails an upgrade or a rollback that would delete a node in use.
 # A rollback runs the hooks that were stored with its target revision, so every revision must include this one.
 apiVersion: batch/v1

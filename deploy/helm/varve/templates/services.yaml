@@ -11,7 +11,7 @@ spec:
   ports:
     - {name: grpc, port: 7171}
     - {name: kafka, port: 9092}
-    {{- if (.Values.schemaRegistry).enabled }}
+    {{- if .Values.schemaRegistry.enabled }}
     # The target port is named, so that a pod receives no requests until it has the listener.
     - {name: schemas, port: 8081, targetPort: schemas}
     {{- end }}
@@ -43,14 +43,14 @@ metadata:
   name: {{ $.Release.Name }}-mqtt
   namespace: {{ $.Release.Namespace | quote }}
   labels: {{- include "varve.labels" $ | nindent 4 }}
-  {{- with ($.Values.mqtt.service).annotations }}
+  {{- with $.Values.mqtt.service.annotations }}
   annotations:
     {{- range $name, $value := . }}
     {{ $name }}: {{ $value | quote }}
     {{- end }}
   {{- end }}
 spec:
-  type: {{ ($.Values.mqtt.service).type | default "ClusterIP" }}
+  type: {{ $.Values.mqtt.service.type }}
   selector: {{- include "varve.labels" $ | nindent 4 }}
   # The target ports are named, so that a pod receives no connections until it has the listener.
   ports:

@@ -9,10 +9,10 @@
 {{- if not (regexMatch "^[a-z][-a-z0-9]{0,51}$" .Release.Name) }}
 {{- fail (printf "%s cannot name a service: use a release name of up to 52 characters from a-z, 0-9 and -, beginning with a letter" .Release.Name) }}
 {{- end }}
-{{- if and (.Values.rack).enabled (or (hasKey (.Values.settings | default dict) "node.rack") ((.Values.settings).node).rack) }}
+{{- if and .Values.rack.enabled (or (hasKey (.Values.settings | default dict) "node.rack") ((.Values.settings).node).rack) }}
 {{- fail "set either rack.enabled or node.rack in settings, but not both" }}
 {{- end }}
-{{- $remote := .Values.remote | default dict }}
+{{- $remote := .Values.remote }}
 {{- if and $remote.url $remote.claimName }}
 {{- fail "set either remote.url or remote.claimName, but not both" }}
 {{- end }}
@@ -24,9 +24,9 @@
 {{- end }}
 {{- $external := include "varve.external" . | fromYaml }}
 {{- $discover := include "varve.discoverOptions" . }}
-{{- $certManager := .Values.certManager | default dict }}
-{{- $mirrorSources := (.Values.mirror).sourcesSecret }}
-{{- $schemas := (.Values.schemaRegistry).enabled }}
+{{- $certManager := .Values.certManager }}
+{{- $mirrorSources := .Values.mirror.sourcesSecret }}
+{{- $schemas := .Values.schemaRegistry.enabled }}
 {{- $host := printf "$(POD).%s" (include "varve.domain" .) }}
 {{- $scheme := ternary "HTTP" "HTTPS" .Values.security.open }}
 apiVersion: apps/v1
@@ -95,7 +95,7 @@ spec:
       {{- if $discover }}
       initContainers:
         - name: discover
-          image: {{ include "varve.toolImage" . | quote }}
+          image: {{ include "varve.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           command: [varve, kubernetes, discover, /run/varve]
           args: {{- trim $discover | nindent 12 }}
@@ -118,7 +118,7 @@ spec:
       {{- end }}
       containers:
         - name: varve
-          image: "{{ include "varve.repository" . }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          image: {{ include "varve.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           {{- with include "varve.start" . }}
           # The certificates are linked, not copied, so that a renewed secret takes effect without a restart.

@@ -38,9 +38,8 @@ class HelmChartIT {
     private static final String BUCKET = ",remote.url=s3://logs/varve,remote.region=eu-west-1";
     private static final String EXTERNAL = "security.open=true,external.enabled=true";
 
-    /** The chart of release 0.3.0. */
     private static final Path RELEASED_CHART =
-            ComposeProject.SOURCES.resolve("integration-tests/src/test/resources/chart-0.3.0.tgz");
+            ComposeProject.SOURCES.resolve("integration-tests/src/test/resources/chart-0.6.0.tgz");
 
     @TempDir
     private Path directory = Path.of("");
@@ -54,6 +53,8 @@ class HelmChartIT {
                 "security.open=true,nodes=2 | 2 nodes cannot have 3 voters",
                 "security.open=true,voters=2 | voters",
                 "security.open=true,replicas=5 | replicas",
+                "security.open=true,rollout.imageTag=new | imageTag",
+                EXTERNAL + ",external.type=null | type",
                 "security.open=true,certManager.enabled=true | needs security.secret",
                 "security.open=true,rack.enabled=true,settings.node.rack=a | either rack.enabled or node.rack",
                 "security.open=true,remote.url=s3://b | needs remote.region",
@@ -82,9 +83,6 @@ class HelmChartIT {
     @Test
     void shouldOpenMqttPortsOnlyOnRequest() throws IOException {
         assertThat(render("security.open=true")).doesNotContain("mqtt");
-        assertThat(render("security.open=true,mqtt=null"))
-                .as("the values of an older chart")
-                .doesNotContain("mqtt");
         assertThat(render("security.open=true,mqtt.enabled=true"))
                 .contains(
                         ":9092,mqtt:mqtt=0.0.0.0:1883\"", "containerPort: 1883", "name: varve-mqtt", "type: ClusterIP")
@@ -98,9 +96,6 @@ class HelmChartIT {
     @Test
     void shouldOpenTheSchemaRegistrysPortOnlyOnRequest() throws IOException {
         assertThat(render("security.open=true")).doesNotContain("8081");
-        assertThat(render("security.open=true,schemaRegistry=null"))
-                .as("the values of an older chart")
-                .doesNotContain("8081");
         assertThat(render(SECURE + ",mqtt.enabled=true,schemaRegistry.enabled=true"))
                 .contains(
                         ":8883,schemas:schema-registry=0.0.0.0:8081\"",
@@ -111,9 +106,7 @@ class HelmChartIT {
     @Test
     void shouldRunTheRolloutPodAsItsValuesSay() throws IOException {
         assertThat(render("security.open=true")).doesNotContain("--allow-downtime", "--admin-file");
-        assertThat(render("security.open=true,image.tag=old,rollout.imageTag=new,rollout.allowDowntime=true"))
-                .containsOnlyOnce("varve:old")
-                .contains("varve:new", "--allow-downtime");
+        assertThat(render("security.open=true,rollout.allowDowntime=true")).contains("--allow-downtime");
     }
 
     @Test
@@ -163,9 +156,7 @@ class HelmChartIT {
 
     @Test
     void shouldGiveTheNodesARemoteStoreOnlyOnRequest() throws IOException {
-        assertThat(render(SECURE + ",remote=null"))
-                .as("the values of an older chart")
-                .doesNotContain("REMOTE");
+        assertThat(render(SECURE)).doesNotContain("REMOTE");
         assertThat(render(SECURE + BUCKET + ",remote.endpoint=https://s3.example.com,remote.credentialsSecret=keys"))
                 .contains(
                         "VARVE_NODE_REMOTE_URL, value: \"s3://logs/varve\"",
@@ -292,8 +283,7 @@ class HelmChartIT {
                 .as("the chart alone restarts no node")
                 .isEqualTo(released);
 
-        // The reused values have none of the new sections, and so none of their defaults.
-        helm(port, "upgrade", "varve", CHART, "--reuse-values", "--set=" + PLATFORM.substring(1));
+        helm(port, "upgrade", "varve", CHART, "--reset-then-reuse-values", "--set=" + PLATFORM.substring(1));
         String kinds = "services,certificates,servicemonitors,prometheusrules";
         assertThat(kubectl(port, "get", kinds, "--namespace=logs", "--output=yaml"))
                 .contains("name: varve-external", "name: varve-3-external", "varve-3.example.com", "varve:node:3")

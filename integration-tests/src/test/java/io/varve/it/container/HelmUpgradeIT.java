@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * A secure cluster that was installed with the previous chart is upgraded, by Helm and Kubernetes' own controllers, with
  * its pods as containers. The tests run in order on one cluster. VARVE_PREVIOUS_CHART and VARVE_PREVIOUS_IMAGE name
- * what the cluster begins with; by default these are the chart of 0.2.0 and the image under test.
+ * what the cluster begins with; by default these are the chart of 0.6.0 and the image under test.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @EnabledIf(value = "io.varve.it.container.ContainerEngine#isThere", disabledReason = ContainerEngine.MISSING)
@@ -39,7 +39,7 @@ class HelmUpgradeIT {
     private static final String CHART =
             ComposeProject.SOURCES.resolve("deploy/helm/varve").toString();
     private static final Path PREVIOUS_CHART = ComposeProject.SOURCES.resolve(System.getenv()
-            .getOrDefault("VARVE_PREVIOUS_CHART", "integration-tests/src/test/resources/chart-0.2.0.tgz"));
+            .getOrDefault("VARVE_PREVIOUS_CHART", "integration-tests/src/test/resources/chart-0.6.0.tgz"));
 
     @TempDir
     private static Path directory;
@@ -187,7 +187,7 @@ class HelmUpgradeIT {
     }
 
     private static void upgrade(String... values) throws IOException {
-        List<String> arguments = new ArrayList<>(List.of("upgrade", "varve", CHART, "--reuse-values"));
+        List<String> arguments = new ArrayList<>(List.of("upgrade", "varve", CHART, "--reset-then-reuse-values"));
         arguments.addAll(List.of(values));
         kubernetes.run("helm", arguments.toArray(String[]::new));
     }
