@@ -99,22 +99,16 @@ class MirrorCommandsTest {
     }
 
     @Test
-    void shouldFollowAClusterAndWaitForItsStateOnlyIfTheNodesSupportThat() {
-        node.respond(described(link()));
-        assertThat(varve("mirror", "create", "old", "--cluster").err()).contains("feature level 13");
+    void shouldFollowAClusterAndWaitForItsState() {
         var waiting = link();
         waiting.getStateBuilder().setAgeMs(-1);
         var done = link();
         done.getStateBuilder().setAgeMs(2_000);
-        node.respond(
-                DescribeMirrorsResponse.newBuilder().setSupportsCluster(true),
-                CreateMirrorResponse.newBuilder().setCreated(true),
-                described(waiting),
-                described(done));
+        node.respond(CreateMirrorResponse.newBuilder().setCreated(true), described(waiting), described(done));
 
         assertThat(varve("mirror", "create", "old", "--cluster", "--no-prune").out())
                 .contains("CLUSTER STATE 2s ago");
-        assertThat(((CreateMirrorRequest) node.requests.get(2)).getSettings())
+        assertThat(((CreateMirrorRequest) node.requests.get(0)).getSettings())
                 .isEqualTo(MirrorSettings.newBuilder()
                         .addTopics("*")
                         .addGroups("*")

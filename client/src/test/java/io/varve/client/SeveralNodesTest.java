@@ -81,15 +81,6 @@ class SeveralNodesTest {
         assertThat(cluster.node(3).owner.headers).containsExactly("Varve for-3");
     }
 
-    @Test
-    void shouldShowTheOwnerFileAtAdvertisedAddressesIfItsNodeCannotDelegate() {
-        cluster.node(1).owner.isMissing = true;
-
-        produceAsOwnerOfNode1();
-
-        assertThat(cluster.node(2).owner.headers).containsExactly("Varve-Owner secret");
-    }
-
     private void produceAsOwnerOfNode1() {
         cluster.createTopic("t", 3);
         try (VarveClient owner = VarveClient.builder()

@@ -211,7 +211,6 @@ class TracingTest {
 
     @Test
     void shouldTraceEachRecordOfAConditionalAppend() {
-        cluster.featureLevel = 5;
         ProducerRecord<String, String> record = ProducerRecord.of("t", "k", "a");
         inRequest(() -> producer.sendIfSync(record.expectOffset(0).and(record)));
 

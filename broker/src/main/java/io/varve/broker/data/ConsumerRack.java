@@ -5,7 +5,7 @@ package io.varve.broker.data;
  * Where a consumer runs.
  *
  * @param name empty if the consumer has not named a rack
- * @param followsRedirects whether it understands {@link ReadHandle#PREFERRED_REPLICA}; clients of earlier releases name a rack, but do not
+ * @param followsRedirects whether it understands {@link ReadHandle#PREFERRED_REPLICA}; otherwise the rack only labels the metrics
  */
 public record ConsumerRack(String name, boolean followsRedirects) {
     public ConsumerRack {

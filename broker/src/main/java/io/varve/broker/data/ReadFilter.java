@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Selects the records of a unary read by its {@code key} and {@code filter}. The leader applies it, and a forwarding node
- * applies it again, because a leader of an earlier release ignores {@code filter}. <i>Immutable.</i>
+ * applies it again, because only that node searches decoded text and charges the caller's quota. <i>Immutable.</i>
  */
 final class ReadFilter {
     private static final int CHARACTERS_MAX = 1024;

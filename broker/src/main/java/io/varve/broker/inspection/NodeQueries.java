@@ -167,23 +167,8 @@ public final class NodeQueries implements LeaderQueries {
         return fanOut(nodes, node -> surveyReport(image, node), local.report(), failures::put)
                 .thenApply(reports -> {
                     Map<Integer, String> errors = new TreeMap<>();
-                    failures.forEach((node, failure) -> {
-                        if (beginsWith(failure, "UNIMPLEMENTED")
-                                || beginsWith(
-                                        failure,
-                                        "it is still starting")) { // A node of an older release responds so until it
-                            // has started.
-                            reports.put(
-                                    node,
-                                    InspectDiskResponse.newBuilder()
-                                            .setStarting("the node is starting")
-                                            .build());
-                        } else {
-                            errors.put(
-                                    node,
-                                    beginsWith(failure, "DEADLINE_EXCEEDED") ? NodeSurvey.NO_RESPONSE : text(failure));
-                        }
-                    });
+                    failures.forEach((node, failure) -> errors.put(
+                            node, beginsWith(failure, "DEADLINE_EXCEEDED") ? NodeSurvey.NO_RESPONSE : text(failure)));
                     return new NodeSurvey(nodeId, reports, errors);
                 });
     }

@@ -64,7 +64,7 @@ public final class WhyCommand extends ReportCommand {
 
     private List<ExplainResponse> explain(AdminCalls calls) {
         if (resource.equalsIgnoreCase("service/mqtt")) {
-            return List.of(requireMqtt(calls, ""));
+            return List.of(mqtt(calls, ""));
         }
         int slash = resource.indexOf('/');
         String kind = slash < 0 ? "" : resource.substring(0, slash).toLowerCase(Locale.ROOT);
@@ -84,7 +84,7 @@ public final class WhyCommand extends ReportCommand {
                 // With a number, this can also be a partition of a topic named mqtt-client.
                 Optional<ExplainResponse> partition =
                         name.matches("\\d{1,9}") ? find(calls, topic(resource), true) : Optional.empty();
-                yield List.of(partition.orElseGet(() -> requireMqtt(calls, name)));
+                yield List.of(partition.orElseGet(() -> mqtt(calls, name)));
             }
             case "" -> unnamed(calls);
             default -> {
@@ -113,7 +113,8 @@ public final class WhyCommand extends ReportCommand {
             needs.topic("describe", resource);
             needs.group("describe", resource);
         }
-        Optional<ExplainResponse> mqtt = resource.equalsIgnoreCase("mqtt") ? findMqtt(calls, "") : Optional.empty();
+        Optional<ExplainResponse> mqtt =
+                resource.equalsIgnoreCase("mqtt") ? Optional.of(mqtt(calls, "")) : Optional.empty();
         // A group may have the same name as a topic.
         List<ExplainResponse> found = new ArrayList<>();
         mqtt.filter(WhyCommand::isInUse).ifPresent(found::add);
@@ -133,19 +134,9 @@ public final class WhyCommand extends ReportCommand {
         return found;
     }
 
-    private static ExplainResponse requireMqtt(AdminCalls calls, String clientId) {
-        return findMqtt(calls, clientId)
-                .orElseThrow(() -> new CommandFailure(
-                        ExitStatus.FAILURE,
-                        "UNSUPPORTED_VERSION",
-                        "the node that answered runs a release without MQTT",
-                        "upgrade all nodes, and then run varve cluster upgrade"));
-    }
-
-    /** A node of a release without MQTT ignores the client id, and explains the cluster instead. */
-    private static Optional<ExplainResponse> findMqtt(AdminCalls calls, String clientId) {
-        return Optional.of(ask(calls, ExplainRequest.newBuilder().setMqttClientId(clientId)))
-                .filter(answer -> answer.getSummary().startsWith("MQTT "));
+    /** @param clientId empty for the service */
+    private static ExplainResponse mqtt(AdminCalls calls, String clientId) {
+        return ask(calls, ExplainRequest.newBuilder().setMqttClientId(clientId));
     }
 
     private static boolean isInUse(ExplainResponse mqtt) {

@@ -1,13 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mirror;
 
-import static io.varve.proto.v1.MirrorServiceGrpc.getDescribeMirrorsMethod;
-
 import io.varve.cli.AdminCalls;
-import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ReportCommand;
-import io.varve.client.internal.messages.Requests;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
@@ -17,18 +13,9 @@ abstract class LinkCommand extends ReportCommand {
     @Parameters(paramLabel = "LINK", converter = Name.class, description = "The name of the link.")
     String link = "";
 
-    /** Connects, and refuses {@code --cluster} and {@code --prune} if a node might ignore them. */
-    AdminCalls connect(boolean needsClusterSupport) {
+    AdminCalls connectAsSuperUser() {
         needs.superUser();
-        AdminCalls calls = connect();
-        if (needsClusterSupport
-                && !calls.call(getDescribeMirrorsMethod(), Requests.describeMirrors("", false))
-                        .getSupportsCluster()) {
-            throw CommandFailure.usage(
-                    "--cluster and --prune need feature level 13",
-                    "when every node runs the new release, run varve cluster upgrade");
-        }
-        return calls;
+        return connect();
     }
 
     /** Returns the exit code of a command that inspects something. */

@@ -34,7 +34,7 @@ final class MirrorAcls extends LinkCommand {
         }
         var request =
                 CopyMirrorAclsRequest.newBuilder().setName(link).setApply(apply).setPrune(prune);
-        CopyMirrorAclsResponse response = connect(prune).call(getCopyMirrorAclsMethod(), request.build());
+        CopyMirrorAclsResponse response = connectAsSuperUser().call(getCopyMirrorAclsMethod(), request.build());
         print(response, () -> render(response));
         return exitCode(response.getProblemsCount() == 0);
     }

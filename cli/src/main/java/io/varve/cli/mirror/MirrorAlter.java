@@ -62,7 +62,7 @@ final class MirrorAlter extends LinkCommand {
 
     @Override
     protected int run() throws IOException {
-        AdminCalls calls = connect(settings.needsClusterSupport());
+        AdminCalls calls = connectAsSuperUser();
         MirrorDescription described = calls.call(getDescribeMirrorsMethod(), Requests.describeMirrors(link, false))
                 .getLinks(0);
         MirrorSettings before = described.getSettings();

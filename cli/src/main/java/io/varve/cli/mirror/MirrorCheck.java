@@ -39,7 +39,7 @@ final class MirrorCheck extends LinkCommand {
 
     @Override
     protected int run() {
-        AdminCalls calls = connect(settings.needsClusterSupport());
+        AdminCalls calls = connectAsSuperUser();
         MirrorSettings base =
                 calls.call(getDescribeMirrorsMethod(), Requests.describeMirrors("", false)).getLinksList().stream()
                         .filter(existing -> existing.getName().equals(link))

@@ -61,7 +61,7 @@ final class MirrorCreate extends LinkCommand {
         }
         MirrorSettings.Builder wanted = settings.applyTo(SettingsOptions.EVERYTHING, topics);
         var request = CreateMirrorRequest.newBuilder().setName(link).setSettings(wanted);
-        AdminCalls calls = connect(settings.needsClusterSupport());
+        AdminCalls calls = connectAsSuperUser();
         CreateMirrorResponse response = calls.call(getCreateMirrorMethod(), request.build());
         String check = response.hasCheck() ? MirrorReport.check(response.getCheck()) : "";
         if (response.getCheck().getProblemsCount() > 0) {

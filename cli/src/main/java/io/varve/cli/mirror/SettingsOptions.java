@@ -82,11 +82,6 @@ final class SettingsOptions {
         return Boolean.TRUE.equals(cluster);
     }
 
-    /** Returns whether an option is given that older nodes would ignore. */
-    boolean needsClusterSupport() {
-        return isCluster() || Boolean.TRUE.equals(prune);
-    }
-
     /** Returns the settings with the given options in place of their values. */
     MirrorSettings.Builder applyTo(MirrorSettings base, List<String> topics) {
         if (noGroups && !groups.isEmpty()) {

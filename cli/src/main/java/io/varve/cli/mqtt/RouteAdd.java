@@ -89,11 +89,6 @@ final class RouteAdd extends MqttSubcommand {
                 .setPublisherOrder(order == Order.PUBLISHER)
                 .setForce(force);
         AddMqttRouteResponse answer = connect().call(getAddMqttRouteMethod(), request.build());
-        if (request.getPublisherOrder() && !answer.getRoute().getPublisherOrder()) {
-            throw CommandFailure.usage(
-                    "the node runs an older release, and has added the route without --order",
-                    "remove the route, upgrade the cluster, and add it again");
-        }
         print(
                 answer,
                 () -> "added the route " + MqttReport.word(filter) + " for topic " + topic + ", direction "

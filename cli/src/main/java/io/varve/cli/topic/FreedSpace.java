@@ -6,7 +6,7 @@ import io.varve.proto.v1.DeleteRecordsResult;
 import io.varve.record.Sizes;
 import java.util.List;
 
-/** Describes the disk space that a trim frees, as the leaders report it. Older leaders report none. <i>Stateless.</i> */
+/** Describes the disk space that a trim frees, as the leaders report it. <i>Stateless.</i> */
 final class FreedSpace {
     private FreedSpace() {}
 
@@ -25,6 +25,6 @@ final class FreedSpace {
         }
         return isComplete
                 ? "The trim frees no disk space yet, because it deletes only a part of a segment; a replica frees that part after segment.ms, or sooner if its disk is full."
-                : "The disk space that the trim frees is unknown, because a leader is unavailable or runs an older release.";
+                : "The disk space that the trim frees is unknown, because a leader is unavailable.";
     }
 }

@@ -74,7 +74,7 @@ final class TopicCreate extends ReportCommand {
         if (partitions != null && partitions != DEFAULT_PARTITIONS) {
             topic.setPartitions(partitions);
         } else if (assignment.isEmpty()) {
-            topic.setPartitions(1).setPreferClusterPartitions(true); // An older node reads only the number.
+            topic.setPartitions(1).setPreferClusterPartitions(true); // The 1 applies without num.partitions.
         }
         return topic.setReplicationFactor(replicas == null ? 0 : replicas).build();
     }

@@ -8,7 +8,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class FreedSpaceTest {
-    private static final DeleteRecordsResult OF_OLDER_LEADER = DeleteRecordsResult.getDefaultInstance();
+    private static final DeleteRecordsResult WITHOUT_LEADER = DeleteRecordsResult.getDefaultInstance();
 
     @Test
     void shouldAddUpThePartitions() {
@@ -23,11 +23,10 @@ class FreedSpaceTest {
     }
 
     @Test
-    void shouldNotTakeTheSilenceOfAnOlderLeaderForZero() {
-        assertThat(FreedSpace.cell(OF_OLDER_LEADER)).isEqualTo("unknown");
-        assertThat(FreedSpace.sentence(List.of(freed(0), OF_OLDER_LEADER))).contains("is unknown");
-        assertThat(FreedSpace.sentence(List.of(freed(1 << 20), OF_OLDER_LEADER)))
-                .contains("at least 1 MiB");
+    void shouldNotTakeAMissingAnswerForZero() {
+        assertThat(FreedSpace.cell(WITHOUT_LEADER)).isEqualTo("unknown");
+        assertThat(FreedSpace.sentence(List.of(freed(0), WITHOUT_LEADER))).contains("is unknown");
+        assertThat(FreedSpace.sentence(List.of(freed(1 << 20), WITHOUT_LEADER))).contains("at least 1 MiB");
     }
 
     private static DeleteRecordsResult freed(long bytes) {

@@ -266,7 +266,7 @@ public final class Connections implements AutoCloseable {
         if (isOwnersNode) {
             logIn = () -> CompletableFuture.completedFuture(NodeLogin.Token.ofOwnerFile(login));
         } else if (login.isOwner()) {
-            logIn = () -> new OwnerCall(login).start(this, bootstrap.get(0), routes.nodeAt(address));
+            logIn = () -> new OwnerCall().start(this, bootstrap.get(0), routes.nodeAt(address));
         } else {
             logIn = () -> new LoginCall(channel, login, executor)
                     .start()

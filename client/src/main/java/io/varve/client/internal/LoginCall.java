@@ -91,10 +91,6 @@ final class LoginCall extends ClientCall.Listener<LoginResponse> {
         StatusRuntimeException failure = status.asRuntimeException(trailers);
         if (ErrorReasons.fromThrowable(failure).isPresent()) {
             result.completeExceptionally(failure);
-        } else if (status.getCode() == Status.Code.UNIMPLEMENTED) {
-            fail(
-                    ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION,
-                    "the node runs a release that does not support authentication");
         } else {
             fail(ErrorReason.ERROR_REASON_NETWORK_EXCEPTION, CallFailure.text(failure));
         }

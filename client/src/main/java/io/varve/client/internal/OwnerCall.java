@@ -21,12 +21,7 @@ import java.util.concurrent.TimeUnit;
 final class OwnerCall extends ClientCall.Listener<DelegateOwnerResponse> {
     private static final long TIMEOUT_SECONDS = 10;
 
-    private final ClientSettings.Login owner;
     private final CompletableFuture<NodeLogin.Token> result = new CompletableFuture<>();
-
-    OwnerCall(ClientSettings.Login owner) {
-        this.owner = owner;
-    }
 
     /** Returns the token; fails with a {@link StatusRuntimeException}. */
     CompletableFuture<NodeLogin.Token> start(Connections connections, NodeAddress ownNode, int nodeId) {
@@ -52,12 +47,6 @@ final class OwnerCall extends ClientCall.Listener<DelegateOwnerResponse> {
             return;
         }
         StatusRuntimeException failure = status.asRuntimeException(trailers);
-        if (status.getCode() == Status.Code.UNIMPLEMENTED
-                && ErrorReasons.fromThrowable(failure).isEmpty()) {
-            // A node of an older release accepts its owner at its advertised address too.
-            result.complete(NodeLogin.Token.ofOwnerFile(owner));
-            return;
-        }
         result.completeExceptionally(
                 ErrorReasons.fromThrowable(failure).isPresent()
                         ? failure

@@ -33,8 +33,6 @@ public final class FakeCluster implements AutoCloseable {
     /** The {@code max.message.bytes} of all topics, which may be more than the nodes accept. */
     public volatile int maxMessageBytes = FakeNode.MAX_BATCH_BYTES;
 
-    public volatile int featureLevel;
-
     /** The one queue, whatever name a worker gives. */
     public final FakeQueue queue = new FakeQueue(p -> log(p).leader, p -> log(p).endOffset());
 

@@ -103,7 +103,6 @@ final class FakeMetadata extends MetadataServiceGrpc.MetadataServiceImplBase {
                 answer,
                 GetServerInfoResponse.newBuilder()
                         .setVersion("fake")
-                        .setFeatureLevel(node.cluster.featureLevel)
                         .setNodeId(node.id)
                         .setClusterId("fake-cluster")
                         .setLimits(Limits.newBuilder().setMaxBatchBytes(FakeNode.MAX_BATCH_BYTES))

@@ -18,15 +18,8 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class FakeOwner extends OwnerServiceGrpc.OwnerServiceImplBase implements ServerInterceptor {
     public final Set<String> headers = ConcurrentHashMap.newKeySet();
 
-    /** Whether the node lacks the service, like one of an older release. */
-    public volatile boolean isMissing;
-
     @Override
     public void delegateOwner(DelegateOwnerRequest request, StreamObserver<DelegateOwnerResponse> client) {
-        if (isMissing) {
-            super.delegateOwner(request, client);
-            return;
-        }
         reply(
                 client,
                 DelegateOwnerResponse.newBuilder()

@@ -304,8 +304,7 @@ final class Redrive {
     private ReadResponse skipUnreadable(RedrivePosition at, Throwable failure) {
         Map<String, String> batch = BrokerException.errorOf(failure).getMetadataMap();
         String end = batch.get(ReadSession.BATCH_END_OFFSET);
-        // A leader of an earlier release names no offset, and also withholds the readable records before the batch.
-        if (end == null || !batch.containsKey("offset")) {
+        if (end == null) {
             throw new CompletionException(BrokerException.unwrap(failure));
         }
         long next = Math.min(Long.parseLong(end), at.getEndOffset());

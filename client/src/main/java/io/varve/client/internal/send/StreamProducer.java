@@ -5,7 +5,6 @@ import io.varve.client.Acks;
 import io.varve.client.ConditionalAppend;
 import io.varve.client.ErrorCode;
 import io.varve.client.Header;
-import io.varve.client.Outcome;
 import io.varve.client.PartitionInfo;
 import io.varve.client.Producer;
 import io.varve.client.ProducerMetrics;
@@ -25,8 +24,6 @@ import io.varve.client.internal.ProducerSettings;
 import io.varve.client.internal.SendFailures;
 import io.varve.client.internal.TransactionSettings;
 import io.varve.client.internal.Waits;
-import io.varve.proto.v1.GetServerInfoRequest;
-import io.varve.proto.v1.MetadataServiceGrpc;
 import io.varve.proto.v1.PartitionMetadata;
 import io.varve.proto.v1.TopicMetadata;
 import java.time.Duration;
@@ -45,7 +42,6 @@ import org.jspecify.annotations.Nullable;
 
 /** {@link Producer} over Produce streams. <i>Thread-safe.</i> */
 public final class StreamProducer<K, V> implements Producer<K, V>, ExitHook.Sending {
-    private static final int CONDITIONAL_APPEND_LEVEL = 5;
     private static final Duration THREADS_END = Duration.ofSeconds(5);
 
     /** A callback that calls {@code System.exit} never returns, so the exit hardly waits for callbacks. */
@@ -65,7 +61,6 @@ public final class StreamProducer<K, V> implements Producer<K, V>, ExitHook.Send
     private final AtomicLong exitDelayNanos = new AtomicLong();
     private final @Nullable ProducerTransactions<K, V> transactions;
     private volatile boolean closed;
-    private volatile boolean conditionsSupported;
 
     public StreamProducer(
             ClientContext context,
@@ -168,7 +163,6 @@ public final class StreamProducer<K, V> implements Producer<K, V>, ExitHook.Send
         List<ProducerRecord<K, V>> records = append.records();
         TracedAppend traced = new TracedAppend(context.spans(), records);
         try {
-            requireConditions();
             ConditionalBatch batch = new ConditionalBatch(
                     append.expectedOffset(),
                     IntStream.range(0, records.size())
@@ -189,33 +183,6 @@ public final class StreamProducer<K, V> implements Producer<K, V>, ExitHook.Send
     public RecordMetadata sendIfSync(ConditionalAppend<K, V> append) {
         callbacks.forbid("sendIfSync");
         return ClientContext.await(submit(append));
-    }
-
-    /** T24: an older node would ignore the condition. A feature level never falls, so one answer is enough. */
-    private void requireConditions() {
-        if (conditionsSupported) {
-            return;
-        }
-        int level;
-        try {
-            level = ClientContext.await(context.cluster()
-                            .askAny(
-                                    MetadataServiceGrpc.getGetServerInfoMethod(),
-                                    GetServerInfoRequest.getDefaultInstance(),
-                                    true))
-                    .getFeatureLevel();
-        } catch (VarveException e) {
-            throw Exceptions.of(e.details().withOutcome(Outcome.NOT_APPLIED));
-        }
-        if (level < CONDITIONAL_APPEND_LEVEL) {
-            throw Exceptions.of(Errors.local(
-                    ErrorCode.UNIMPLEMENTED,
-                    "UNSUPPORTED_VERSION",
-                    "a conditional append requires feature level " + CONDITIONAL_APPEND_LEVEL
-                            + ", but the cluster is at level " + level,
-                    "upgrade all nodes, and raise the feature level"));
-        }
-        conditionsSupported = true;
     }
 
     private ConditionalBatch.Item serialize(ProducerRecord<K, V> record, List<Header> headers) {
