@@ -46,7 +46,7 @@ public final class Appender implements AutoCloseable {
 
     private final DataPlane plane;
     private final TopicResolver topics;
-    private final RefusedBatches.@Nullable Path path;
+    private final AppendOrigin origin;
     private final Runnable onRoom;
     private final PartitionWriter.Source source;
     private final MemoryBudget.Account account;
@@ -55,20 +55,11 @@ public final class Appender implements AutoCloseable {
     private volatile long pausedUntilNanos = System.nanoTime(); // volatile: set by the thread that responds
     private volatile boolean isTimerSet; // volatile: cleared by the timer
 
-    /**
-     * @param path null if another node counts the refusals
-     * @param source belongs to this appender alone
-     */
-    Appender(
-            DataPlane plane,
-            Caller caller,
-            RefusedBatches.@Nullable Path path,
-            Runnable onRoom,
-            PartitionWriter.Source source) {
-        this.source = source;
+    Appender(DataPlane plane, Caller caller, AppendOrigin origin, Runnable onRoom) {
+        this.source = plane.writer().source(origin, plane.resources().codecs());
         this.plane = plane;
         this.topics = new TopicResolver(plane.lookup, Operation.OPERATION_WRITE, caller);
-        this.path = path;
+        this.origin = origin;
         this.onRoom = onRoom;
         this.account = plane.produceBudget.open(topics::caller, onRoom);
     }
@@ -154,7 +145,7 @@ public final class Appender implements AutoCloseable {
     public void append(TopicAccess topic, ProduceBatch batch, AppendOptions options, PendingAppend pending) {
         pending.appender = this;
         pending.topic = topic;
-        pending.isDeadLetter = source.hasDeadLetters();
+        pending.mayExceedTopicLimit = origin.mayExceedTopicLimit();
         if (pending.client == 0) {
             pending.client = topics.caller().applicationHash();
         }
@@ -169,9 +160,7 @@ public final class Appender implements AutoCloseable {
             charge(bytes.readableBytes(), reservedBytes > 0);
             pending.sizeBytes = bytes.readableBytes();
             pending.partition = partition(image, batch.partition());
-            // The node itself encodes the batches of unary calls and dead letters.
-            boolean isEncodedByClient = path != null && path != RefusedBatches.Path.GRPC_UNARY;
-            pending.validation = isEncodedByClient ? topic.validation() : RecordValidation.NONE;
+            pending.validation = origin.isEncodedByClient() ? topic.validation() : RecordValidation.NONE;
             pending.verifiesMaxTimestamp = options.verifiesMaxTimestamp();
             coordinatorCheck = check(pending.partition, batch, options, pending);
         } catch (RuntimeException e) {
@@ -267,10 +256,9 @@ public final class Appender implements AutoCloseable {
         ByteBuffer bytes = batch.batch().nioBuffer();
         plane.writer().check(partition, bytes, pending);
         long producerId = BatchHeader.producerId(bytes, 0);
-        // P57: an internal id could never be evicted. P70: a publisher's id belongs to one principal.
-        // X7: a copied one is not checked for duplicates.
-        boolean isNodesOwn = InternalProducers.contains(producerId) || PublisherIds.contains(producerId);
-        if ((path != null && isNodesOwn) || BatchCopy.isCopiedProducer(producerId)) {
+        boolean isReserved = InternalProducers.contains(producerId) || PublisherIds.contains(producerId);
+        // X7: the batches of a copied producer are not checked for duplicates, so only a link may write them.
+        if ((isReserved && !origin.mayUseReservedProducerId()) || BatchCopy.isCopiedProducer(producerId)) {
             throw refused(
                     ErrorReason.ERROR_REASON_INVALID_RECORD,
                     partition,
@@ -364,6 +352,7 @@ public final class Appender implements AutoCloseable {
 
     /** Counts and logs a batch that the listener could not decode. Any thread. */
     public void countRefusal(Error error) {
+        RefusedBatches.Path path = origin.refusalLabel();
         // A condition that does not hold is an answer, not a fault of the client.
         if (path != null && error.getReason() != ErrorReason.ERROR_REASON_OFFSET_MISMATCH) {
             plane.refusals.failed(new RefusedBatches.Sender(path, topics.caller()), error);

@@ -74,19 +74,13 @@ public final class DataPlane {
      *
      * @param onRoom runs on any thread, some time after {@link Appender#roomBytes} returned 0; it must only enqueue
      */
-    public Appender appender(Caller caller, RefusedBatches.Path path, Runnable onRoom) {
-        return new Appender(
-                this, caller, path, onRoom, writer.source(PartitionWriter.Origin.CLIENT, resources.codecs()));
+    public Appender appender(Caller caller, AppendOrigin origin, Runnable onRoom) {
+        return new Appender(this, caller, origin, onRoom);
     }
 
-    /** Opens an appender for dead letters, whose refusals are not counted as those of a client. */
-    public Appender internalAppender() {
-        return new Appender(
-                this,
-                Caller.cluster(),
-                null,
-                () -> {},
-                writer.source(PartitionWriter.Origin.DEAD_LETTER, resources.codecs()));
+    /** Opens the appender of one call, which has no stream to pause. */
+    public Appender appender(Caller caller, AppendOrigin origin) {
+        return appender(caller, origin, () -> {});
     }
 
     /** Opens the read session of one connection, stream or unary call. */

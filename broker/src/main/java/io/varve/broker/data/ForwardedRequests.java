@@ -53,7 +53,7 @@ public final class ForwardedRequests {
         Caller caller = caller(timeout);
         return arrival(request.getTopic(), request.getPartition())
                 .thenComposeAsync(
-                        here -> plane.appends().appendIf(caller, request, null),
+                        here -> plane.appends().appendIf(caller, request, AppendOrigin.FORWARDED),
                         plane.resources().calls());
     }
 

@@ -49,16 +49,6 @@ public final class PartitionWriter {
     /** How long one source may decompress on its event loop without a pause. One request can carry thousands of small batches. */
     private static final long INLINE_BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    /** Decides what happens to a valid batch that cannot be converted to the topic's codec. */
-    public enum Origin {
-        /** The batch is refused. */
-        CLIENT,
-        /** The batch is refused too. Its schema ids are not validated, because a record may be dead for lack of one. */
-        DEAD_LETTER,
-        /** The batch is stored as it is. A shard has filled it up to the size limit, and its publishers cannot send a smaller one. */
-        MQTT
-    }
-
     /** One batch on its way to a partition. Exactly one of its two abstract methods runs, once, on any thread. Neither may block. */
     public abstract static class Write implements AppendCompletion {
         @Nullable
@@ -69,7 +59,7 @@ public final class PartitionWriter {
 
         RecordValidation validation = RecordValidation.NONE;
         boolean verifiesMaxTimestamp;
-        boolean isDeadLetter;
+        boolean mayExceedTopicLimit;
 
         private @Nullable PartitionWriter writer;
         private long startNanos;
@@ -163,7 +153,7 @@ public final class PartitionWriter {
 
     /** Q11: a dead letter is as large as any topic lets its original be, plus its headers and what a codec adds. */
     private int limitBytes(Partition partition, Write write) {
-        return write.isDeadLetter
+        return write.mayExceedTopicLimit
                 ? Math.min(TopicConfigCatalog.MAX_MESSAGE_BYTES_LIMIT, maxBatchBytes + maxBatchBytes / 16)
                 : maxBatchBytes(partition.maxBatchBytes());
     }
@@ -249,19 +239,14 @@ public final class PartitionWriter {
         }));
     }
 
-    /** @param codecs runs the conversions */
-    public Source source(Origin origin, Executor codecs) {
-        return new Source(origin, codecs, codecs);
-    }
-
-    /** Returns a source that works on the calling thread, and uses {@code codecs} only after it has waited for the schema registry. */
-    Source unarySource(Executor codecs) {
-        return new Source(Origin.CLIENT, Runnable::run, codecs);
+    /** @param codecs runs the conversions; an origin that has a thread for them uses it only after a wait for the schema registry */
+    public Source source(AppendOrigin origin, Executor codecs) {
+        return new Source(origin, origin.convertsOnItsOwnThread() ? Runnable::run : codecs, codecs);
     }
 
     /** Batches of one source reach their partitions in the order of the calls. <i>Confined to one thread.</i> */
     public final class Source {
-        private final Origin origin;
+        private final AppendOrigin origin;
         private final Executor codecs;
         private final AtomicInteger queuedForCodecs = new AtomicInteger();
         private final Executor afterBarrier;
@@ -274,7 +259,7 @@ public final class PartitionWriter {
         private @Nullable CompletableFuture<Void> barrier;
         private long barrierNanos;
 
-        private Source(Origin origin, Executor codecs, Executor afterBarrier) {
+        private Source(AppendOrigin origin, Executor codecs, Executor afterBarrier) {
             this.afterBarrier = afterBarrier;
             this.origin = origin;
             this.codecs = codecs;
@@ -292,7 +277,7 @@ public final class PartitionWriter {
 
         /** @param topicCheck null unless the topic validates schema ids */
         void append(Append append, @Nullable BatchCodec codec, @Nullable SchemaIdCheck topicCheck) {
-            SchemaIdCheck check = origin == Origin.DEAD_LETTER ? null : topicCheck;
+            SchemaIdCheck check = origin.validatesSchemaIds() ? topicCheck : null;
             Write write = (Write) append.completion();
             Partition partition = Objects.requireNonNull(write.partition);
             write.writer = PartitionWriter.this;
@@ -306,10 +291,6 @@ public final class PartitionWriter {
             } else { // A batch that needs no conversion waits too, so that it does not overtake an earlier one.
                 appendAfterCodecs(partition, append, matches ? null : codec, check, write);
             }
-        }
-
-        boolean hasDeadLetters() {
-            return origin == Origin.DEAD_LETTER;
         }
 
         void afterQueued(Runnable action) {
@@ -457,7 +438,7 @@ public final class PartitionWriter {
         }
 
         private Chunk keepOrRefuse(Chunk original, BrokerException refusal) {
-            if (origin != Origin.MQTT) {
+            if (!origin.keepsUnconvertibleBatch()) {
                 throw refusal;
             }
             return original.retain();

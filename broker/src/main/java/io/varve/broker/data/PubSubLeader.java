@@ -44,9 +44,7 @@ public final class PubSubLeader {
     private CompletableFuture<ForwardPublishResponse> append(ForwardPublishRequest request, Duration timeout) {
         // The batches time out before the call does, so that the response names the partition that is slow.
         int timeoutMillis = (int) Math.max(1, timeout.toMillis() * 7 / 8);
-        PartitionWriter.Source source =
-                plane.writer().unarySource(plane.resources().codecs());
-        try (Appender appender = new Appender(plane, Caller.cluster(), null, () -> {}, source)) {
+        try (Appender appender = plane.appender(Caller.cluster(), AppendOrigin.PUBLISHER)) {
             TopicAccess topic = requireId(appender.topic(request.getTopic()), request.getTopicId());
             List<CompletableFuture<PublishResult>> results = new ArrayList<>();
             for (PublishedBatch batch : request.getBatchesList()) {

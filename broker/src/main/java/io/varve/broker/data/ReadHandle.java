@@ -5,6 +5,7 @@ import io.varve.proto.v1.Error;
 import io.varve.replication.Delivery;
 import io.varve.replication.Partition;
 import io.varve.replication.PartitionReader;
+import io.varve.replication.ReadListener;
 import io.varve.replication.ReadRequest;
 import io.varve.replication.RejectReason;
 import io.varve.replication.Role;
@@ -121,11 +122,7 @@ public final class ReadHandle implements AutoCloseable {
         }
     }
 
-    private final class Events extends TopicBytes.CountedReader {
-        Events() {
-            super(session.plane.topicBytes(), partition, true);
-        }
-
+    private final class Events implements ReadListener {
         @Override
         public int permit(int wantedBytes) {
             return session.permit(ReadHandle.this, wantedBytes);
@@ -142,8 +139,9 @@ public final class ReadHandle implements AutoCloseable {
         }
 
         @Override
-        protected void onCounted(Delivery delivery) {
+        public void onDelivery(Delivery delivery) {
             if (delivery.sizeBytes() > 0) {
+                session.plane.topicBytes().consumed(partition.id().topicId(), delivery.sizeBytes());
                 session.plane.times.read(delivery.readNanos());
             }
             if (route != null && path == null) { // A reader ends when the role changes.

@@ -53,17 +53,15 @@ public final class RecordAppends {
 
     /** The future completes on any thread, and fails with a {@link BrokerException}. */
     public CompletableFuture<AppendResponse> append(Caller caller, AppendRequest request) {
-        return append(caller, request, null, RefusedBatches.Path.GRPC_UNARY);
+        return append(caller, request, null, AppendOrigin.GRPC_UNARY);
     }
 
     /** As {@link #append}, but only if the partition ends at the expected offset (T25). */
     public CompletableFuture<AppendIfResponse> appendIf(Caller caller, AppendIfRequest request) {
-        return appendIf(caller, request, RefusedBatches.Path.GRPC_UNARY);
+        return appendIf(caller, request, AppendOrigin.GRPC_UNARY);
     }
 
-    /** @param path null if another node counts the refusals */
-    CompletableFuture<AppendIfResponse> appendIf(
-            Caller caller, AppendIfRequest request, RefusedBatches.@Nullable Path path) {
+    CompletableFuture<AppendIfResponse> appendIf(Caller caller, AppendIfRequest request, AppendOrigin origin) {
         AppendRequest plain = AppendRequest.newBuilder()
                 .setTopic(request.getTopic())
                 .setPartition(request.getPartition())
@@ -71,32 +69,27 @@ public final class RecordAppends {
                 .setAllowForward(!request.hasAllowForward() || request.getAllowForward())
                 .build();
         int count = request.getRecordsCount();
-        return append(caller, plain, request, path)
+        return append(caller, plain, request, origin)
                 .thenApply(appended -> AppendIfResponse.newBuilder()
                         .setEndOffset(appended.getBaseOffset() + count)
                         .setThrottleMs(appended.getThrottleMs())
                         .build());
     }
 
-    /** For a request that another node forwarded. That node knows the client, so it counts the refusals that it receives. */
+    /** The forwarding node knows the client, so it counts the refusals. It receives none for a request without acknowledgements. */
     CompletableFuture<AppendResponse> appendForwarded(Caller caller, AppendRequest request) {
         AppendRequest local = request.toBuilder().setAllowForward(false).build();
-        return append(caller, local, null, request.getAcks() == Acks.ACKS_NONE ? RefusedBatches.Path.GRPC_UNARY : null);
+        return append(
+                caller,
+                local,
+                null,
+                request.getAcks() == Acks.ACKS_NONE ? AppendOrigin.GRPC_UNARY : AppendOrigin.FORWARDED);
     }
 
     /** @param conditional the client's request if it has a condition */
     private CompletableFuture<AppendResponse> append(
-            Caller caller,
-            AppendRequest request,
-            @Nullable AppendIfRequest conditional,
-            RefusedBatches.@Nullable Path path) {
-        // This is a call thread, so it recompresses by itself. A later call then cannot overtake one without acks.
-        Appender appender = new Appender(
-                plane,
-                caller,
-                path,
-                () -> {},
-                plane.writer().unarySource(plane.resources().codecs()));
+            Caller caller, AppendRequest request, @Nullable AppendIfRequest conditional, AppendOrigin origin) {
+        Appender appender = plane.appender(caller, origin);
         try {
             TopicAccess topic = appender.topic(request.getTopic());
             // R2: the leader cannot check this for a forwarded request, which runs as the cluster.

@@ -16,15 +16,12 @@ import io.varve.proto.v1.ReadRequest;
 import io.varve.proto.v1.ReadResponse;
 import io.varve.proto.v1.StoredRecord;
 import io.varve.record.BatchCheck;
-import io.varve.record.BatchHeader;
-import io.varve.record.BatchReader;
 import io.varve.record.BatchTimes;
 import io.varve.record.InvalidBatchException;
 import io.varve.record.LogRecord;
 import io.varve.replication.Append;
 import io.varve.replication.Delivery;
 import io.varve.replication.ReadIsolation;
-import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -204,24 +201,14 @@ final class RecordRead implements ReadHandle.Listener {
 
     /** Adds the requested records of these batches, and returns the next offset. */
     private long decode(Delivery delivery, ReadResponse.Builder answer) {
-        ByteBuffer bytes = delivery.batches().nioBuffer();
-        var aborted = VisibleBatches.byProducer(delivery.aborted());
+        int expandedBytesMax = expandedBytesMax();
         long next = empty == null ? offset : empty.getNextOffset();
         answer.setLastLeaderEpoch(empty == null ? 0 : empty.getLastLeaderEpoch());
         int taken = 0;
-        for (int at = 0; at < bytes.limit(); ) {
-            int size = BatchHeader.sizeInBytes(bytes, at);
-            long batchEnd = BatchHeader.nextOffset(bytes, at);
-            BatchReader records = VisibleBatches.isAborted(aborted, bytes, at)
-                    ? null
-                    : BatchReader.inParts(bytes.slice(at, size), expandedBytesMax(), offset); // T16
+        for (var cursor = new BatchCursor(delivery); cursor.next(); ) {
             try {
-                while (records != null && records.hasNext()) {
-                    LogRecord record = records.next();
-                    if (record.offset() < offset) {
-                        continue;
-                    }
-                    StoredRecord stored = StoredRecords.of(record, bytes, at);
+                for (LogRecord record; (record = cursor.nextRecord(offset, expandedBytesMax)) != null; ) {
+                    StoredRecord stored = StoredRecords.of(record, cursor.header(), 0);
                     taken += stored.getSerializedSize();
                     if (isFull(answer, taken)) {
                         return next;
@@ -236,13 +223,12 @@ final class RecordRead implements ReadHandle.Listener {
                 if (answer.getRecordsCount() > 0) {
                     return next; // The next read reports the batch, so skipping it then loses no readable record.
                 }
-                throw corrupt(BatchHeader.baseOffset(bytes, at), batchEnd, e);
+                throw corrupt(cursor.baseOffset(), cursor.endOffset(), e);
             }
-            if (batchEnd > next) {
-                next = batchEnd;
-                answer.setLastLeaderEpoch(BatchHeader.partitionLeaderEpoch(bytes, at));
+            if (cursor.endOffset() > next) {
+                next = cursor.endOffset();
+                answer.setLastLeaderEpoch(cursor.leaderEpoch());
             }
-            at += size;
         }
         return next;
     }

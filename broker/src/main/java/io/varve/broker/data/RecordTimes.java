@@ -2,7 +2,6 @@
 package io.varve.broker.data;
 
 import io.varve.record.BatchHeader;
-import io.varve.record.BatchReader;
 import io.varve.record.BatchTimes;
 import io.varve.record.CodecMissingException;
 import io.varve.record.InvalidBatchException;
@@ -11,12 +10,8 @@ import io.varve.replication.Append;
 import io.varve.replication.Delivery;
 import io.varve.replication.OffsetAnswer;
 import io.varve.replication.Partition;
-import io.varve.replication.PartitionReader;
 import io.varve.replication.ReadIsolation;
-import io.varve.replication.ReadListener;
-import io.varve.replication.ReadRequest;
 import io.varve.replication.RejectReason;
-import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -59,33 +54,27 @@ record RecordTimes(Partition partition, boolean skipsAborted, Executor codecs) {
         ReadIsolation isolation = skipsAborted && offset < partition.lastStableOffset()
                 ? ReadIsolation.COMMITTED
                 : ReadIsolation.UNCOMMITTED;
-        CompletableFuture<Delivery> delivered = new CompletableFuture<>();
-        CompletableFuture<Step> answer = new CompletableFuture<>();
-        PartitionReader reader = partition.read(
-                new ReadRequest(offset, 0, Append.ANY_EPOCH, bytes, bytes, isolation), new ReadListener() {
-                    @Override
-                    public void onDelivery(Delivery delivery) {
-                        if (delivery.sizeBytes() == 0
-                                && offset < delivery.highWatermark()) { // O10: the reader waits for the object store.
-                            var unused = answer.completeOnTimeout(late(offset), STORE_WAIT_SECONDS, TimeUnit.SECONDS);
-                        } else if (delivered.complete(delivery)) {
-                            return;
-                        }
-                        delivery.batches().release();
-                    }
+        return new SingleRead<Step>(codecs) {
+            @Override
+            protected boolean isAnswer(Delivery delivery) {
+                return delivery.sizeBytes() > 0 || offset >= delivery.highWatermark();
+            }
 
-                    @Override
-                    public void onEnd(RejectReason reason, String message) {
-                        answer.complete(new Step(new OffsetAnswer.Refused(reason, message), -1));
-                    }
-                });
-        var unused = delivered
-                .thenApplyAsync(delivery -> found(offset, delivery), codecs)
-                .whenComplete((step, failure) -> {
-                    delivered.join().batches().release();
-                    var ignored = failure == null ? answer.complete(step) : answer.completeExceptionally(failure);
-                });
-        return answer.whenComplete((done, failure) -> reader.close());
+            @Override
+            public void onStoreWait() {
+                var unused = result.completeOnTimeout(late(offset), STORE_WAIT_SECONDS, TimeUnit.SECONDS);
+            }
+
+            @Override
+            protected Step take(Delivery delivery) {
+                return found(offset, delivery);
+            }
+
+            @Override
+            protected Step refused(RejectReason reason, String message) {
+                return new Step(new OffsetAnswer.Refused(reason, message), -1);
+            }
+        }.readOnce(partition, offset, Append.ANY_EPOCH, bytes, isolation);
     }
 
     private Step late(long offset) {
@@ -95,25 +84,18 @@ record RecordTimes(Partition partition, boolean skipsAborted, Executor codecs) {
     }
 
     private static Step found(long offset, Delivery delivery) {
-        ByteBuffer bytes = delivery.batches().nioBuffer();
-        var aborted = VisibleBatches.byProducer(delivery.aborted());
         int epoch = delivery.leaderEpoch();
         long next = offset;
-        for (int at = 0; at < bytes.limit(); at += BatchHeader.sizeInBytes(bytes, at)) {
+        for (var cursor = new BatchCursor(delivery); cursor.next(); ) {
             try {
-                BatchReader records = BatchReader.inParts(
-                        bytes.slice(at, BatchHeader.sizeInBytes(bytes, at)), BatchTimes.DECOMPRESSED_BYTES_MAX, offset);
-                boolean isAborted = VisibleBatches.isAborted(aborted, bytes, at);
-                while (!isAborted && records.hasNext()) {
-                    LogRecord record = records.next();
-                    if (record.offset() >= offset) {
-                        return new Step(new OffsetAnswer.Found(record.offset(), record.timestampMs(), epoch), -1);
-                    }
+                LogRecord record = cursor.nextRecord(offset, BatchTimes.DECOMPRESSED_BYTES_MAX);
+                if (record != null) {
+                    return new Step(new OffsetAnswer.Found(record.offset(), record.timestampMs(), epoch), -1);
                 }
             } catch (InvalidBatchException | CodecMissingException unreadable) {
-                return new Step(new OffsetAnswer.Found(next, BatchHeader.maxTimestamp(bytes, at), epoch), -1);
+                return new Step(new OffsetAnswer.Found(next, BatchHeader.maxTimestamp(cursor.header(), 0), epoch), -1);
             }
-            next = Math.max(next, BatchHeader.nextOffset(bytes, at));
+            next = Math.max(next, cursor.endOffset());
         }
         return new Step(new OffsetAnswer.Found(next, OffsetAnswer.NO_TIMESTAMP, epoch), next > offset ? next : -1);
     }

@@ -19,7 +19,7 @@ public interface RefusedBatches {
     }
 
     /**
-     * The origin of a batch.
+     * The client that sent a batch.
      *
      * @param clientId untrusted text; empty if the client did not send one
      * @param host the client's address

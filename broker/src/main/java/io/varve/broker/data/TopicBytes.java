@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
-import io.varve.replication.Delivery;
-import io.varve.replication.Partition;
-import io.varve.replication.ReadListener;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
@@ -18,31 +15,6 @@ public final class TopicBytes {
     public record Counted(long produced, long consumed) {}
 
     private record Counters(AtomicLong produced, AtomicLong consumed) {}
-
-    /** A reader whose deliveries count as consumed. Every protocol reads through one. */
-    public abstract static class CountedReader implements ReadListener {
-        private final TopicBytes counters;
-        private final UUID topic;
-        private final boolean isConsumer;
-
-        /** @param isConsumer false for a read that the node makes for itself */
-        protected CountedReader(TopicBytes counters, Partition partition, boolean isConsumer) {
-            this.isConsumer = isConsumer;
-            this.counters = counters;
-            this.topic = partition.id().topicId();
-        }
-
-        /** See {@link ReadListener#onDelivery}. */
-        protected abstract void onCounted(Delivery delivery);
-
-        @Override
-        public final void onDelivery(Delivery delivery) {
-            if (isConsumer && delivery.sizeBytes() > 0) {
-                counters.consumed(topic, delivery.sizeBytes());
-            }
-            onCounted(delivery);
-        }
-    }
 
     public void produced(UUID topic, int bytes) {
         of(topic).produced().addAndGet(bytes);

@@ -3,10 +3,13 @@ package io.varve.broker.mqtt;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.varve.broker.data.AppendOrigin;
+import io.varve.broker.data.BatchCursor;
 import io.varve.broker.data.PartitionLookup;
 import io.varve.broker.data.PartitionWriter;
+import io.varve.broker.data.SingleRead;
 import io.varve.broker.data.SkippedOffsets;
-import io.varve.broker.data.TopicBytes;
 import io.varve.broker.data.VisibleBatches;
 import io.varve.broker.error.BrokerException;
 import io.varve.metadata.image.MetadataImage;
@@ -25,18 +28,15 @@ import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
 import io.varve.replication.Delivery;
 import io.varve.replication.Partition;
-import io.varve.replication.PartitionReader;
 import io.varve.replication.ReadIsolation;
-import io.varve.replication.ReadRequest;
 import io.varve.replication.RejectReason;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -160,7 +160,7 @@ public final class PartitionLogs implements DataLogs {
                 topic == null || batch.remaining() > CONVERTED_BYTES_MAX ? null : PartitionWriter.codec(topic);
         long deadlineNanos = writer.deadlineNanos(APPEND_TIMEOUT_MILLIS);
         // M5: a lane has one append in flight, so each batch can be a source of its own, and waits for no other topic.
-        writer.source(PartitionWriter.Origin.MQTT, codecs)
+        writer.source(AppendOrigin.MQTT, codecs)
                 .append(new Append(writer.chunkOf(batch), AckLevel.ALL, leaderEpoch, deadlineNanos, write), codec);
     }
 
@@ -193,23 +193,24 @@ public final class PartitionLogs implements DataLogs {
             return () -> {};
         }
         // Subscribers get only stable records. The other reads search for duplicates of a publish (M8).
-        Read read = new Read(partition, stable, parser, done);
+        Read read = new Read(id.topicId(), stable, parser, done);
         ReadIsolation isolation = stable ? ReadIsolation.COMMITTED : ReadIsolation.UNCOMMITTED; // T16
-        read.reader.complete(
-                partition.read(new ReadRequest(offset, 0, leaderEpoch, READ_BYTES, READ_BYTES, isolation), read));
-        return read::fail;
+        return read.start(partition, offset, leaderEpoch, isolation);
     }
 
-    private static boolean isCheapToParse(ByteBuffer batches) {
-        if (batches.limit() > INLINE_BYTES_MAX) {
-            return false;
-        }
-        for (int at = 0; at < batches.limit(); at += BatchHeader.sizeInBytes(batches, at)) {
-            if (BatchHeader.codec(batches, at) != BatchCodec.NONE) {
+    /** The visible batches of a read, on the heap, where they need no release even if the node stops before they are parsed. */
+    private record Unparsed(ByteBuffer batches, long endOffset) {
+        boolean isCheapToParse() {
+            if (batches.limit() > INLINE_BYTES_MAX) {
                 return false;
             }
+            for (var cursor = new BatchCursor(Unpooled.wrappedBuffer(batches), List.of()); cursor.next(); ) {
+                if (BatchHeader.codec(cursor.header(), 0) != BatchCodec.NONE) {
+                    return false;
+                }
+            }
+            return true;
         }
-        return true;
     }
 
     /** The caller holds the lock of {@link #permitted}. */
@@ -221,25 +222,35 @@ public final class PartitionLogs implements DataLogs {
         return bytes < UNPARSED_BYTES_MAX;
     }
 
-    /** Takes the first batches that a reader delivers. */
-    private final class Read extends TopicBytes.CountedReader {
-        final CompletableFuture<PartitionReader> reader = new CompletableFuture<>();
-
+    /** Holds one of the permits from its read until its batches are parsed. */
+    private final class Read extends SingleRead<Optional<Unparsed>> {
+        private final UUID topicId;
+        private final boolean isForSubscribers;
         private final Parser parser;
         private final Consumer<@Nullable Page> done;
-        private final AtomicBoolean closed = new AtomicBoolean();
         private int unparsedBytes; // guarded by permitted
 
-        Read(Partition partition, boolean isForSubscribers, Parser parser, Consumer<@Nullable Page> done) {
-            super(writer.topicBytes(), partition, isForSubscribers);
+        Read(UUID topicId, boolean isForSubscribers, Parser parser, Consumer<@Nullable Page> done) {
+            super(Runnable::run);
+            this.topicId = topicId;
+            this.isForSubscribers = isForSubscribers;
             this.parser = parser;
             this.done = done;
+        }
+
+        /** Returns the action that cancels the read. */
+        Runnable start(Partition partition, long offset, int leaderEpoch, ReadIsolation isolation) {
+            // This comes before the read, so that a quick answer is not parsed on the dispatcher's thread.
+            var unused = result.exceptionally(_ -> Optional.empty())
+                    .thenAccept(read -> read.ifPresentOrElse(this::schedule, () -> finish(null)));
+            var read = readOnce(partition, offset, leaderEpoch, READ_BYTES, isolation);
+            return () -> read.complete(Optional.empty());
         }
 
         @Override
         public int permit(int wantedBytes) {
             synchronized (permitted) {
-                if (closed.get()) {
+                if (result.isDone()) {
                     return 0;
                 }
                 (permitted.size() < UNPARSED_READS_MAX || permitted.contains(this) ? permitted : waiting).add(this);
@@ -261,50 +272,43 @@ public final class PartitionLogs implements DataLogs {
         }
 
         @Override
-        protected void onCounted(Delivery delivery) {
-            if (delivery.sizeBytes() > 0 && close()) {
-                // A heap copy needs no release, even if the node stops before it is parsed.
-                ByteBuf visible = VisibleBatches.of(delivery).batches();
-                ByteBuffer batches = ByteBuffer.wrap(ByteBufUtil.getBytes(visible));
-                visible.release();
-                if (isCheapToParse(batches)) {
-                    parse(batches, delivery.nextOffset());
-                } else {
-                    parsers.execute(() -> parse(batches, delivery.nextOffset()));
-                }
+        protected Optional<Unparsed> take(Delivery delivery) {
+            if (isForSubscribers) {
+                writer.topicBytes().consumed(topicId, delivery.sizeBytes());
             }
-            delivery.batches().release();
-        }
-
-        private void parse(ByteBuffer batches, long endOffset) {
-            Page page = null;
+            ByteBuf visible = VisibleBatches.of(delivery).batches();
             try {
-                page = parser.parse(batches, endOffset);
-            } catch (RuntimeException e) { // On the partition's loop, an exception would stop the replica.
-                LOG.error("could not parse the records before offset {} for MQTT; the read is repeated", endOffset, e);
+                return Optional.of(new Unparsed(ByteBuffer.wrap(ByteBufUtil.getBytes(visible)), delivery.nextOffset()));
             } finally {
-                finish(page);
+                visible.release();
             }
         }
 
         @Override
-        public void onEnd(RejectReason reason, String message) {
-            fail();
+        protected Optional<Unparsed> refused(RejectReason reason, String message) {
+            return Optional.empty();
         }
 
-        void fail() {
-            if (close()) {
-                finish(null);
+        private void schedule(Unparsed read) {
+            if (read.isCheapToParse()) {
+                parse(read);
+            } else {
+                parsers.execute(() -> parse(read));
             }
         }
 
-        /** Returns whether the reader was still open. */
-        private boolean close() {
-            if (closed.getAndSet(true)) {
-                return false;
+        private void parse(Unparsed read) {
+            Page page = null;
+            try {
+                page = parser.parse(read.batches(), read.endOffset());
+            } catch (RuntimeException e) {
+                LOG.error(
+                        "could not parse the records before offset {} for MQTT; the read is repeated",
+                        read.endOffset(),
+                        e);
+            } finally {
+                finish(page);
             }
-            var unused = reader.thenAccept(PartitionReader::close);
-            return true;
         }
 
         private void finish(@Nullable Page page) {
@@ -329,10 +333,6 @@ public final class PartitionLogs implements DataLogs {
                     next.resume();
                 }
             }
-        }
-
-        private void resume() {
-            var unused = reader.thenAccept(PartitionReader::resume);
         }
     }
 }

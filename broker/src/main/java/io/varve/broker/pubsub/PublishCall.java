@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.pubsub;
 
+import io.varve.broker.data.AppendOrigin;
 import io.varve.broker.data.Appender;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.data.PubSubLeader;
-import io.varve.broker.data.RefusedBatches;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.peer.LeaderRouter.Effect;
 import io.varve.broker.peer.LeaderRouter.Route;
@@ -71,7 +71,7 @@ final class PublishCall {
      * @throws BrokerException if the request is invalid, or the quota or the budget refuses it
      */
     static CompletableFuture<PublishResponse> start(DataPlane plane, Caller caller, PublishRequest request) {
-        Appender appender = plane.appender(caller, RefusedBatches.Path.GRPC_UNARY, () -> {});
+        Appender appender = plane.appender(caller, AppendOrigin.GRPC_UNARY);
         try (appender) {
             int throttleMillis = caller.produced(0);
             if (throttleMillis > 0) {

@@ -3,7 +3,7 @@ package io.varve.broker.queue;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.varve.broker.data.VisibleBatches;
+import io.varve.broker.data.BatchCursor;
 import io.varve.queue.core.BatchContents;
 import io.varve.queue.core.Grant;
 import io.varve.queue.core.QueueBatch;
@@ -79,18 +79,16 @@ final class StoredBatch implements QueueBatch {
             QueueSettings.Mode mode,
             AtomicLong slicersBytes,
             IntConsumer onReleased) {
-        var abortedByProducer = VisibleBatches.byProducer(aborted);
         List<StoredBatch> batches = new ArrayList<>();
-        for (int at = read.readerIndex(); at < read.writerIndex(); ) {
-            ByteBuffer header = read.nioBuffer(at, BatchHeader.SIZE_BYTES).slice();
-            StoredBatch batch = new StoredBatch(read, at, header, slicersBytes, onReleased);
-            if (VisibleBatches.isAborted(abortedByProducer, header, 0)) {
+        for (var cursor = new BatchCursor(read, aborted); cursor.next(); ) {
+            ByteBuffer header = cursor.header();
+            StoredBatch batch = new StoredBatch(read, cursor.start(), header, slicersBytes, onReleased);
+            if (cursor.isAborted()) {
                 batch.contents = BatchContents.Whole.NONE; // Q19
             } else if (!BatchScanner.needsScan(header, 0, mode) && isCheapToCheck(header)) {
                 batch.scan(mode);
             }
             batches.add(batch);
-            at += batch.sizeBytes;
         }
         return batches;
     }

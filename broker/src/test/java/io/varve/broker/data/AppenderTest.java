@@ -24,6 +24,7 @@ import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
 import io.varve.record.RecordHeader;
 import io.varve.replication.AppendResult;
+import io.varve.replication.producer.InternalProducers;
 import io.varve.storage.Durability;
 import io.varve.transport.ProduceBatch;
 import java.nio.ByteBuffer;
@@ -64,7 +65,7 @@ class AppenderTest {
     }
 
     private Appender appender(TestDataPlane node) {
-        return node.plane.appender(node.security.user("writer"), RefusedBatches.Path.KAFKA, wakeUps::incrementAndGet);
+        return node.plane.appender(node.security.user("writer"), AppendOrigin.KAFKA, wakeUps::incrementAndGet);
     }
 
     static CompletableFuture<Long> append(TestDataPlane node, Appender appender, byte[] batch) {
@@ -190,6 +191,30 @@ class AppenderTest {
 
     @ParameterizedTest
     @CsvSource({
+        "KAFKA, false, true",
+        "GRPC_STREAM, false, true",
+        "GRPC_UNARY, false, true",
+        "FORWARDED, false, false",
+        "PUBLISHER, true, false",
+        "DEAD_LETTER, true, false"
+    })
+    void shouldDecideByTheOriginWhoMayUseAReservedIdAndWhoseRefusalsCount(
+            AppendOrigin origin, boolean mayUse, boolean counts) {
+        try (TestDataPlane node = new TestDataPlane(path);
+                Appender appender = node.plane.appender(Caller.cluster(), origin)) {
+            BatchBuilder builder = new BatchBuilder(BatchCodec.NONE, 1024);
+            builder.tryAppend(1_000, new byte[1], new byte[1], List.of());
+            byte[] batch = ByteBufUtil.getBytes(
+                    Unpooled.wrappedBuffer(builder.build(InternalProducers.idFor(7), (short) 0, 0)));
+
+            assertThat(catchThrowable(append(node, appender, batch)::join) == null)
+                    .isEqualTo(mayUse);
+            assertThat(node.refused).hasSize(counts ? 1 : 0);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
         "none, compact, true, true",
         "structure, compact, false, true",
         "strict, delete, false, true",
@@ -198,7 +223,7 @@ class AppenderTest {
     void shouldCheckAsMuchAsTheTopicAsks(String level, String policy, boolean takesMalformed, boolean takesKeyless) {
         try (TestDataPlane node = new TestDataPlane(path);
                 Appender appender = appender(node);
-                Appender deadLetters = node.plane.internalAppender()) {
+                Appender deadLetters = node.plane.appender(Caller.cluster(), AppendOrigin.DEAD_LETTER)) {
             var configs = new TreeMap<>(Map.of("record.validation", level, "cleanup.policy", policy));
             node.image.plus(new TopicRecord(TestDataPlane.TOPIC, TestDataPlane.NAME, configs, Durability.FLUSHED));
             byte[] malformed = MalformedBatches.all().values().iterator().next();

@@ -239,7 +239,7 @@ class PartitionWriterTest {
             }
             case MQTT -> mqtt.append(PARTITION, Append.ANY_EPOCH, ByteBuffer.wrap(batch.toByteArray()), result);
             case KAFKA -> {
-                try (Appender appender = node.plane.appender(Caller.cluster(), RefusedBatches.Path.KAFKA, () -> {})) {
+                try (Appender appender = node.plane.appender(Caller.cluster(), AppendOrigin.KAFKA, () -> {})) {
                     var message = new ProduceBatch(0, TOPIC, 0, 0, Acks.ACKS_ALL, 0, node.buffer(batch.toByteArray()));
                     appender.append(appender.topic(NAME), message, AppendOptions.DEFAULT, result);
                 }

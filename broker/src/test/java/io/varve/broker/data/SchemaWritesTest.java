@@ -47,7 +47,7 @@ class SchemaWritesTest {
         node.plane.writer().validateWith(ids);
         node.configure(SchemaConfigs.VALUE_VALIDATION, "true");
         writer = node.security.user("writer");
-        appender = node.plane.appender(writer, RefusedBatches.Path.GRPC_STREAM, () -> {});
+        appender = node.plane.appender(writer, AppendOrigin.GRPC_STREAM, () -> {});
     }
 
     @AfterEach
@@ -82,7 +82,7 @@ class SchemaWritesTest {
 
         ids.known.add("orders-key 1");
         node.codecs.pause(); // A valid, uncompressed batch does not need them.
-        try (Appender other = node.plane.appender(writer, RefusedBatches.Path.KAFKA, () -> {})) {
+        try (Appender other = node.plane.appender(writer, AppendOrigin.KAFKA, () -> {})) {
             assertThat(append(other, BatchCodec.NONE, new byte[1]).join()).isZero();
         }
     }
@@ -141,7 +141,7 @@ class SchemaWritesTest {
     @Test
     void shouldValidateTheClustersUnaryAppendsButNotDeadLetters() {
         assertThat(error(unary(Caller.cluster(), 2)).getReason()).isEqualTo(ErrorReason.ERROR_REASON_INVALID_RECORD);
-        try (Appender deadLetters = node.plane.internalAppender()) {
+        try (Appender deadLetters = node.plane.appender(Caller.cluster(), AppendOrigin.DEAD_LETTER)) {
             assertThat(append(deadLetters, BatchCodec.NONE, new byte[1]).join()).isZero();
         }
     }
@@ -174,7 +174,7 @@ class SchemaWritesTest {
         var trim = DeleteRecordsRequest.newBuilder();
         trim.addPartitionsBuilder().setTopic(TestDataPlane.NAME).setBeforeOffset(1);
 
-        try (Appender deadLetters = node.plane.internalAppender()) {
+        try (Appender deadLetters = node.plane.appender(Caller.cluster(), AppendOrigin.DEAD_LETTER)) {
             assertThat(List.of(
                             error(append(BatchCodec.NONE, value(1))),
                             error(append(deadLetters, BatchCodec.NONE, value(1))),

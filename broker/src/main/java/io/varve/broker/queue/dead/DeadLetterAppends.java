@@ -4,12 +4,14 @@ package io.varve.broker.queue.dead;
 import com.google.protobuf.UnsafeByteOperations;
 import io.netty.buffer.ByteBuf;
 import io.varve.broker.data.AppendOptions;
+import io.varve.broker.data.AppendOrigin;
 import io.varve.broker.data.Appender;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.PendingAppend;
 import io.varve.broker.data.TopicAccess;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.peer.LeaderRouter.Effect;
+import io.varve.broker.security.Caller;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.ForwardBatchRequest;
 import io.varve.proto.internal.v1.ForwardBatchResponse;
@@ -50,7 +52,7 @@ public final class DeadLetterAppends {
     /** Completes on any thread when the batch, or an earlier copy of it, is committed. It fails with a {@link BrokerException}. */
     public static CompletableFuture<ForwardBatchResponse> append(DataPlane plane, ForwardBatchRequest request) {
         UUID topicId = Uuids.fromBytes(request.getTopicId());
-        try (Appender appender = plane.internalAppender()) {
+        try (Appender appender = plane.appender(Caller.cluster(), AppendOrigin.DEAD_LETTER)) {
             TopicAccess topic = appender.topic("", topicId);
             if (!topic.exists()) { // UNKNOWN_TOPIC_ID would abandon a batch whose first attempt may still succeed.
                 return CompletableFuture.failedFuture(new BrokerException(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.queue.unary;
 
+import io.varve.broker.data.BatchCursor;
 import io.varve.broker.data.StoredRecords;
 import io.varve.broker.queue.AcquiredRecords;
 import io.varve.proto.internal.v1.ForwardReceiveResponse;
@@ -8,7 +9,6 @@ import io.varve.proto.v1.ReceivedRecord;
 import io.varve.queue.core.Ack;
 import io.varve.queue.core.Grant;
 import io.varve.record.BatchCheck;
-import io.varve.record.BatchHeader;
 import io.varve.record.BatchReader;
 import io.varve.record.InvalidBatchException;
 import io.varve.record.LogRecord;
@@ -41,11 +41,10 @@ final class GrantDecoder {
             }
         }
         List<Ack> others = new ArrayList<>();
-        ByteBuffer bytes = acquired.batches().nioBuffer();
-        for (int at = 0; at < bytes.limit() && !isFull; at += BatchHeader.sizeInBytes(bytes, at)) {
-            SortedMap<Long, Integer> wanted = deliveryCounts.headMap(BatchHeader.nextOffset(bytes, at));
+        for (var cursor = new BatchCursor(acquired.batches(), List.of()); !isFull && cursor.next(); ) {
+            SortedMap<Long, Integer> wanted = deliveryCounts.headMap(cursor.endOffset());
             try {
-                decode(acquired, bytes.slice(at, BatchHeader.sizeInBytes(bytes, at)), wanted);
+                decode(acquired, cursor.batch(), wanted);
             } catch (InvalidBatchException e) { // Q10
                 String reason = "the record's batch cannot be read: " + e.getMessage();
                 for (long offset : wanted.keySet()) {

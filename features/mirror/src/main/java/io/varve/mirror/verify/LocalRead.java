@@ -1,61 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mirror.verify;
 
+import io.varve.broker.data.BatchCursor;
+import io.varve.broker.data.SingleRead;
 import io.varve.broker.error.BrokerException;
 import io.varve.mirror.api.Fetched;
 import io.varve.mirror.verify.CommittedBatches.Read;
 import io.varve.proto.v1.ErrorReason;
-import io.varve.record.BatchHeader;
 import io.varve.replication.Append;
 import io.varve.replication.Delivery;
 import io.varve.replication.Partition;
-import io.varve.replication.PartitionReader;
 import io.varve.replication.ReadIsolation;
-import io.varve.replication.ReadListener;
-import io.varve.replication.ReadRequest;
 import io.varve.replication.RejectReason;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 
 /** One read of a local leader's committed batches, which it copies to the heap. */
-final class LocalRead implements ReadListener {
-    private final CompletableFuture<Read> result = new CompletableFuture<>();
-
-    private LocalRead() {}
+final class LocalRead extends SingleRead<Read> {
+    private LocalRead() {
+        super(Runnable::run);
+    }
 
     /** @param offset below the last stable offset */
     static Read of(Partition partition, long offset, int maxBytes, SourceSession session) {
-        LocalRead listener = new LocalRead();
-        PartitionReader reader = partition.read(
-                new ReadRequest(offset, 0, Append.ANY_EPOCH, maxBytes, maxBytes, ReadIsolation.COMMITTED), listener);
+        var read = new LocalRead().readOnce(partition, offset, Append.ANY_EPOCH, maxBytes, ReadIsolation.COMMITTED);
         try {
-            return session.await(listener.result);
+            return session.await(read);
         } finally {
-            reader.close();
+            read.cancel(false);
         }
     }
 
     @Override
-    public void onDelivery(Delivery delivery) {
-        try {
-            if (delivery.sizeBytes() > 0 && !result.isDone()) {
-                result.complete(copy(delivery));
-            }
-        } catch (OutOfMemoryError e) { // A listener must not throw, which would stop the replica.
-            result.completeExceptionally(e);
-        } finally {
-            delivery.batches().release();
-        }
-    }
-
-    private static Read copy(Delivery delivery) {
-        ByteBuffer bytes = ByteBuffer.allocate(delivery.sizeBytes());
-        delivery.batches().readBytes(bytes);
+    protected Read take(Delivery delivery) {
         List<ByteBuffer> batches = new ArrayList<>();
-        for (int at = 0; at < bytes.limit(); at += BatchHeader.sizeInBytes(bytes, at)) {
-            batches.add(bytes.slice(at, BatchHeader.sizeInBytes(bytes, at)));
+        for (var cursor = new BatchCursor(delivery); cursor.next(); ) {
+            batches.add(
+                    ByteBuffer.allocate(cursor.sizeBytes()).put(cursor.batch()).flip());
         }
         return new Read(
                 batches,
@@ -65,12 +47,10 @@ final class LocalRead implements ReadListener {
     }
 
     @Override
-    public void onEnd(RejectReason reason, String message) {
+    protected Read refused(RejectReason reason, String message) {
         if (reason == RejectReason.OFFSET_OUT_OF_RANGE) { // The link has trimmed the log.
-            result.complete(Read.NOTHING);
-        } else {
-            result.completeExceptionally(
-                    new BrokerException(ErrorReason.valueOf("ERROR_REASON_" + reason), message, "try again"));
+            return Read.NOTHING;
         }
+        throw new BrokerException(ErrorReason.valueOf("ERROR_REASON_" + reason), message, "try again");
     }
 }

@@ -3,10 +3,10 @@ package io.varve.grpc.data;
 
 import io.grpc.ServerCall;
 import io.varve.broker.data.AppendOptions;
+import io.varve.broker.data.AppendOrigin;
 import io.varve.broker.data.Appender;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.PendingAppend;
-import io.varve.broker.data.RefusedBatches;
 import io.varve.grpc.call.CallContext;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Acks;
@@ -46,7 +46,7 @@ final class ProduceStream extends DataStream<ProduceBatch, ProduceResponse, Prod
     ProduceStream(ServerCall<ProduceBatch, ProduceResponse> call, DataPlane plane) {
         super(call, plane, Outcome.OUTCOME_INDETERMINATE);
         this.appender =
-                plane.appender(CallContext.caller(), RefusedBatches.Path.GRPC_STREAM, () -> mailbox.later(this::drain));
+                plane.appender(CallContext.caller(), AppendOrigin.GRPC_STREAM, () -> mailbox.later(this::drain));
         this.stallTimeout = plane.limits().stallTimeout();
     }
 

@@ -2,10 +2,10 @@
 package io.varve.kafka.wire;
 
 import io.netty.buffer.ByteBuf;
+import io.varve.broker.data.AppendOrigin;
 import io.varve.broker.data.Appender;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.ReadSession;
-import io.varve.broker.data.RefusedBatches;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.listener.CallObserver;
 import io.varve.broker.listener.ListenerPolicy;
@@ -146,8 +146,7 @@ public final class KafkaConnection implements FrameHandler {
 
     public Appender appender() {
         if (appender == null) {
-            appender = data.appender(
-                    login.caller(), RefusedBatches.Path.KAFKA, () -> connection.enqueue(connection::resume));
+            appender = data.appender(login.caller(), AppendOrigin.KAFKA, () -> connection.enqueue(connection::resume));
         }
         return appender;
     }
