@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli;
 
+import io.varve.proto.Text;
 import io.varve.record.Sizes;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
@@ -15,25 +14,28 @@ import java.nio.file.Path;
 import java.util.OptionalInt;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
-/** Reads a small text file that a person names, in the encodings that editors, shells and spreadsheets save. Stateless. */
+/** Reads a small text file that a person names. Stateless. */
 public final class InputFile {
     private static final int MAX_BYTES = 256 << 20;
     private static final Pattern COMMENT_OR_JSON = Pattern.compile("(#|//).*|(?s:/\\*.*?\\*/)|(?<json>\\{|\"\\s*:)");
 
     private InputFile() {}
 
-    /** Returns the text with {@code \n} as its line end and without byte-order marks. The file may be a pipe. */
-    public static String read(Path file) {
-        return text(bytes(file, MAX_BYTES), file.toString());
+    /** Reads a file for which there is no {@code --encoding}. */
+    public static String readUtf8(Path file) {
+        return text(bytes(file, MAX_BYTES), file.toString(), StandardCharsets.UTF_8, "save it as UTF-8");
     }
 
-    /** As {@link #read(Path)}, with a lower limit, and with standard input for the name {@code -}. */
-    public static String read(Path file, Console console, int maxBytes) throws IOException {
-        return text(
-                file.toString().equals("-") ? bytes(console.in(), name(file), maxBytes) : bytes(file, maxBytes),
-                name(file));
+    /** Returns the text with {@code \n} as its line end and without byte-order marks. The file may be a pipe. */
+    public static String read(Path file, Charset encoding) {
+        return text(bytes(file, MAX_BYTES), file.toString(), encoding, EncodingOption.HINT);
+    }
+
+    /** As {@link #read(Path, Charset)}, with a lower limit, and with standard input for the name {@code -}. */
+    public static String read(Path file, Charset encoding, Console console, int maxBytes) throws IOException {
+        byte[] bytes = file.toString().equals("-") ? bytes(console.in(), name(file), maxBytes) : bytes(file, maxBytes);
+        return text(bytes, name(file), encoding, EncodingOption.HINT);
     }
 
     /** Returns what messages call a file that may be {@code -}. */
@@ -41,45 +43,25 @@ public final class InputFile {
         return file.toString().equals("-") ? "standard input" : file.toString();
     }
 
-    private static String text(byte[] bytes, String file) {
-        String text;
+    private static String text(byte[] bytes, String file, Charset encoding, String hint) {
         try {
-            text = charset(bytes, file, null)
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(bytes))
-                    .toString();
-        } catch (CharacterCodingException e) {
-            text = new String(bytes, Charset.forName("windows-1252"));
+            // DOS tools end a file with Ctrl-Z.
+            return Text.decode(bytes, charset(bytes, file, encoding))
+                    .replace("\u001a", "")
+                    .replaceAll("\\r\\n?", "\n");
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage(file + " " + e.getMessage(), hint);
         }
-        // Concatenated files have a mark each, and DOS tools end a file with Ctrl-Z.
-        return text.replaceAll("[\ufeff\u001a]", "").replaceAll("\\r\\n?", "\n");
     }
 
-    /**
-     * Detects the encoding from the first four bytes, and refuses a workbook or an archive.
-     *
-     * @param declared the encoding of a file without a byte-order mark, or null to detect a form of Unicode
-     */
-    public static Charset charset(byte[] bytes, String file, @Nullable Charset declared) {
+    /** Returns the declared encoding, or UTF-8 if the file begins with its mark. Refuses a workbook or an archive, which no encoding fits. */
+    public static Charset charset(byte[] bytes, String file, Charset declared) {
         String start = new String(bytes, 0, Math.min(bytes.length, 4), StandardCharsets.ISO_8859_1);
         if (start.equals("PK\3\4") || start.equals("\u00d0\u00cf\u0011\u00e0") || start.startsWith("\u001f\u008b")) {
             throw CommandFailure.usage(
                     file + " is a workbook or an archive, not a text file", "export or unpack it as text first");
         }
-        if (start.equals("\u00ff\u00fe\0\0") || start.equals("\0\0\u00fe\u00ff")) {
-            return Charset.forName("UTF-32");
-        }
-        if (start.startsWith("\u00ff\u00fe") || start.startsWith("\u00fe\u00ff")) {
-            return StandardCharsets.UTF_16;
-        }
-        if (declared != null && !start.startsWith("\u00ef\u00bb\u00bf")) {
-            return declared;
-        }
-        return switch (start.indexOf(0)) {
-            case 0 -> StandardCharsets.UTF_16BE;
-            case 1 -> StandardCharsets.UTF_16LE;
-            default -> StandardCharsets.UTF_8;
-        };
+        return start.startsWith("\u00ef\u00bb\u00bf") ? StandardCharsets.UTF_8 : declared;
     }
 
     private static byte[] bytes(InputStream in, String file, int maxBytes) throws IOException {

@@ -37,11 +37,24 @@ class KeyConversionTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"pkcs8 -topk8", "pkcs8 -topk8 -outform DER", "ec -aes256"})
+    @ValueSource(strings = {"pkcs8 -topk8", "ec -aes256"})
     void shouldDecryptAKeyByItsHint(String encryption) throws Exception {
         shell("openssl " + encryption + " -in tls.key -out locked -passout pass:" + PASSWORD);
         follow(refusal("ca.crt", "tls.crt", "locked"));
         assertThat(tls("ca.crt", "tls.crt", "locked.plain")).isPresent();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"pkey", "pkcs8 -topk8"})
+    void shouldConvertDerByItsHints(String keyForm) throws Exception {
+        shell("openssl x509 -in tls.crt -outform DER -out cert");
+        shell("openssl " + keyForm + " -in tls.key -outform DER -out key"
+                + (keyForm.equals("pkey") ? "" : " -passout pass:" + PASSWORD));
+
+        follow(refusal("ca.crt", "cert", "tls.key"));
+        follow(refusal("ca.crt", "cert.crt", "key"));
+
+        assertThat(tls("ca.crt", "cert.crt", "key.key")).isPresent();
     }
 
     @Test

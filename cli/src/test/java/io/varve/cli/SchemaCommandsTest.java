@@ -15,6 +15,7 @@ import io.varve.proto.v1.GetSchemaVersionResponse;
 import io.varve.proto.v1.ListSubjectsResponse;
 import io.varve.proto.v1.MirrorTopicDescription;
 import io.varve.proto.v1.PromoteMirrorResponse;
+import io.varve.proto.v1.RegisterSchemaRequest;
 import io.varve.proto.v1.RegisterSchemaResponse;
 import io.varve.proto.v1.Schema;
 import io.varve.proto.v1.SchemaRegistryDescription;
@@ -59,7 +60,15 @@ class SchemaCommandsTest {
                 directory.resolve("order.json"), "\ufeff" + RECORD.replace("\n", "\r\n"), Charset.forName(charset));
         node.respond(CheckSchemaResponse.newBuilder().addProblems("field id breaks version 1"));
 
-        CommandRun run = varve("schema", "check", "orders", file.toString(), "--reference", "Money=urn:money:2");
+        CommandRun run = varve(
+                "schema",
+                "check",
+                "orders",
+                file.toString(),
+                "--reference",
+                "Money=urn:money:2",
+                "--encoding",
+                charset);
 
         var schema = Schema.newBuilder().setType(SchemaType.SCHEMA_TYPE_AVRO).setText(RECORD);
         schema.addReferencesBuilder().setName("Money").setSubject("urn:money").setVersion(2);
@@ -70,6 +79,29 @@ class SchemaCommandsTest {
                         .build());
         assertThat(run.out()).contains("incompatible", "field id breaks version 1");
         assertThat(run.exitCode()).isEqualTo(4);
+    }
+
+    @Test
+    void shouldRegisterADefaultInAnotherEncodingOnlyWhenThatIsNamed(@TempDir Path directory) throws IOException {
+        String text = """
+                {"type": "record", "name": "Order", "fields": [
+                  {"name": "city", "type": "string", "default": "Łódź"}]}
+                """;
+        String polish = Files.write(directory.resolve("a.avsc"), text.getBytes("windows-1250"))
+                .toString();
+        String unicode = Files.writeString(directory.resolve("b.avsc"), text).toString();
+
+        CommandRun refused = varve("schema", "create", "orders", polish);
+        assertThat(refused.err()).contains("a.avsc is not UTF-8 text (line 2 has an invalid byte)", "--encoding");
+        assertThat(refused.exitCode()).isEqualTo(2);
+        assertThat(node.requests).isEmpty();
+
+        node.respond(RegisterSchemaResponse.newBuilder(), RegisterSchemaResponse.newBuilder());
+        varve("schema", "create", "orders", polish, "--encoding", "windows-1250");
+        varve("schema", "create", "orders", unicode);
+        assertThat(node.requests)
+                .map(request -> ((RegisterSchemaRequest) request).getSchema().getText())
+                .containsExactly(text, text);
     }
 
     @Test

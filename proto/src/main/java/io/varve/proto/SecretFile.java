@@ -3,15 +3,13 @@ package io.varve.proto;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
-/** A password or a token in a file of its own, as any editor saves it. Stateless. */
+/** A password or a token in a UTF-8 file of its own. Stateless. */
 public final class SecretFile {
 
     private static final int MOST_BYTES = 64 << 10;
@@ -26,23 +24,18 @@ public final class SecretFile {
     public static String firstLine(Path file) {
         String text;
         try (InputStream in = Files.newInputStream(file)) {
-            byte[] bytes = in.readNBytes(MOST_BYTES);
-            boolean isWide = bytes.length > 1 && (bytes[0] & 0xff) + (bytes[1] & 0xff) == 0xff + 0xfe;
-            text = (isWide ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(bytes))
-                    .toString();
+            text = Text.decode(in.readNBytes(MOST_BYTES), StandardCharsets.UTF_8);
         } catch (NoSuchFileException e) {
             throw new IllegalArgumentException("there is no file " + file, e);
-        } catch (CharacterCodingException e) {
-            throw new IllegalArgumentException(file + " is neither UTF-8 nor UTF-16", e);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(file + " " + e.getMessage() + "; save it as UTF-8", e);
         } catch (IOException e) {
             throw new IllegalArgumentException(
                     file + " cannot be read: "
                             + (e instanceof AccessDeniedException ? "permission denied" : e.getMessage()),
                     e);
         }
-        String line = text.replaceFirst("^\ufeff", "").lines().findFirst().orElse("");
+        String line = text.lines().findFirst().orElse("");
         if (line.isEmpty()) {
             throw new IllegalArgumentException("the first line of " + file + " is empty");
         }

@@ -4,6 +4,7 @@ package io.varve.broker.state;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.varve.broker.error.BrokerException;
+import io.varve.proto.Text;
 import io.varve.proto.state.v1.StatePage;
 import io.varve.proto.v1.ErrorReason;
 import java.nio.ByteBuffer;
@@ -42,9 +43,7 @@ public final class BackupKey {
      * @throws IllegalArgumentException with the end of a sentence about the file, which never quotes it
      */
     public static BackupKey parse(byte[] file) {
-        // Keys are ASCII, so dropping the byte order mark and the zeros decodes UTF-8 and both forms of UTF-16.
-        List<String> lines = new String(file, StandardCharsets.ISO_8859_1)
-                .replaceAll("\\xEF\\xBB\\xBF|\\xFF\\xFE|\\xFE\\xFF|\\x00", "")
+        List<String> lines = Text.decode(file, StandardCharsets.UTF_8)
                 .lines()
                 .map(String::strip)
                 .filter(line -> !line.isEmpty() && !line.startsWith("#"))

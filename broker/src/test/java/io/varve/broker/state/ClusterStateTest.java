@@ -38,14 +38,15 @@ class ClusterStateTest {
     }
 
     @Test
-    void shouldHideTheEntriesAndOpenThemWithAnOlderKeyInAnyEncoding() {
+    void shouldHideTheEntriesAndOpenThemWithAnOlderKeyFromAUtf8File() {
         assertThat(page.toByteString().toStringUtf8()).doesNotContain("alice", KEY);
-        for (var charset : List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE)) {
-            var key = BackupKey.parse(("\uFEFF" + OTHER + "\r\n\r\n# old\r\n " + KEY + "\r\n").getBytes(charset));
-            assertThat(new ClusterState(() -> "west", () -> 0, key).open(kind, page, "east"))
-                    .extracting(StateEntry::getKey)
-                    .containsExactly("user alice");
-        }
+        String file = "\uFEFF" + OTHER + "\r\n\r\n# old\r\n " + KEY + "\r\n";
+        var key = BackupKey.parse(file.getBytes(StandardCharsets.UTF_8));
+        assertThat(new ClusterState(() -> "west", () -> 0, key).open(kind, page, "east"))
+                .extracting(StateEntry::getKey)
+                .containsExactly("user alice");
+        assertThatThrownBy(() -> BackupKey.parse(file.getBytes(StandardCharsets.UTF_16LE)))
+                .hasMessage("is not UTF-8 text (line 1 has an invalid byte)");
     }
 
     @Test

@@ -4,6 +4,7 @@ package io.varve.cli.cert;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
 import io.varve.proto.ShellWord;
+import io.varve.proto.Text;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
@@ -19,10 +20,19 @@ import org.bouncycastle.openssl.PEMParser;
 import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
 import org.bouncycastle.pkcs.PKCS8EncryptedPrivateKeyInfo;
 
-/** The objects in a PEM file. The parser ignores non-ASCII characters, which mail programs and editors may add. <i>Immutable.</i> */
+/** The objects in a PEM file. <i>Immutable.</i> */
 record PemInput(Path file, List<Object> objects) {
     static PemInput read(Path file) throws IOException {
-        String text = new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1).replaceAll("[^ -~\\r\\n]", "");
+        String text;
+        try {
+            text = Text.decode(Files.readAllBytes(file), StandardCharsets.UTF_8);
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailure(
+                    ExitStatus.FAILURE,
+                    "CERTIFICATE_UNUSABLE",
+                    file + " " + e.getMessage(),
+                    "save a PEM file as UTF-8, or convert a DER file to PEM with openssl");
+        }
         List<Object> objects = new ArrayList<>();
         try (PEMParser parser = new PEMParser(new StringReader(text))) {
             for (Object next = parser.readObject(); next != null; next = parser.readObject()) {

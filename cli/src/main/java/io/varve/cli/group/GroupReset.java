@@ -5,6 +5,7 @@ import static io.varve.proto.v1.GroupServiceGrpc.getResetOffsetsMethod;
 
 import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
+import io.varve.cli.EncodingOption;
 import io.varve.cli.ItemFailures;
 import io.varve.cli.PartitionName;
 import io.varve.cli.ReportCommand;
@@ -20,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -66,6 +68,9 @@ final class GroupReset extends ReportCommand {
     @Option(names = "--execute", description = "Apply the reset (default: only show it).")
     private boolean execute;
 
+    @Mixin
+    private EncodingOption encoding = new EncodingOption();
+
     @Override
     protected int run() {
         ResetOffsetsRequest.Builder request =
@@ -78,7 +83,10 @@ final class GroupReset extends ReportCommand {
                             "omit --topic, or give --to another position");
                 }
                 request.addAllResets(OffsetsFile.read(
-                        UserPath.of(to.substring(FILE.length()), console().environment()), group, this::note));
+                        UserPath.of(to.substring(FILE.length()), console().environment()),
+                        encoding.charset(),
+                        group,
+                        this::note));
             }
             OffsetReset position = to.startsWith(FILE)
                     ? OffsetReset.getDefaultInstance()

@@ -6,6 +6,7 @@ import io.varve.cli.InputFile;
 import io.varve.client.TopicPartition;
 import io.varve.proto.v1.OffsetReset;
 import java.math.BigInteger;
+import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.text.Normalizer;
 import java.util.ArrayList;
@@ -64,9 +65,9 @@ final class OffsetsFile {
      *
      * @param notes receives a note for each line that resembles a row but is skipped as a title
      */
-    static List<OffsetReset> read(Path file, String group, Consumer<String> notes) {
+    static List<OffsetReset> read(Path file, Charset encoding, String group, Consumer<String> notes) {
         OffsetsFile reader = new OffsetsFile(file, group);
-        for (String line : InputFile.read(file).split("\\R", -1)) {
+        for (String line : InputFile.read(file, encoding).split("\\R", -1)) {
             reader.take(plain(line));
         }
         List<OffsetReset> resets = reader.finish();

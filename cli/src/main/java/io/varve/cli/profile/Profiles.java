@@ -48,7 +48,7 @@ public final class Profiles {
             throw missing(name);
         }
         try {
-            return parse(InputFile.read(file(name)));
+            return parse(InputFile.readUtf8(file(name)));
         } catch (IOException e) {
             throw CommandFailure.usage(
                     file(name) + " cannot be read as a profile: "

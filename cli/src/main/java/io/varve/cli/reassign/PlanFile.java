@@ -16,6 +16,7 @@ import io.varve.proto.v1.PlanReassignmentsResponse;
 import io.varve.proto.v1.PlannedReassignment;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -51,8 +52,8 @@ final class PlanFile {
     }
 
     /** Returns an empty list for a plan without moves. Titles before the document and prose after it are ignored. */
-    static List<PartitionReassignment> read(Path file) {
-        String text = InputFile.read(file);
+    static List<PartitionReassignment> read(Path file, Charset encoding) {
+        String text = InputFile.read(file, encoding);
         Matcher titles = TITLES.matcher(text);
         int start = titles.lookingAt() ? titles.end() : 0;
         // Blanking the titles keeps the numbers of lines and characters.

@@ -7,6 +7,7 @@ import io.varve.cli.AdminCalls;
 import io.varve.cli.ClientCommand;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Confirmation;
+import io.varve.cli.EncodingOption;
 import io.varve.cli.ExitStatus;
 import io.varve.proto.v1.PartitionReassignment;
 import io.varve.proto.v1.PlanReassignmentsRequest;
@@ -49,6 +50,9 @@ final class ReassignApply extends ClientCommand {
             description = "A plan from varve reassign plan --out, or in the JSON format of kafka-reassign-partitions.")
     private @Nullable Path file;
 
+    @Mixin
+    private EncodingOption encoding = new EncodingOption();
+
     @Option(names = "--wait", description = "Wait until the reassignments have completed.")
     private boolean wait;
 
@@ -61,7 +65,7 @@ final class ReassignApply extends ClientCommand {
                     "omit either the file or these options");
         }
         AdminCalls calls = connect();
-        List<PartitionReassignment> moves = file == null ? planned(calls) : PlanFile.read(file);
+        List<PartitionReassignment> moves = file == null ? planned(calls) : PlanFile.read(file, encoding.charset());
         if (moves.isEmpty()) {
             if (file != null) {
                 println("no replicas need to be moved: " + file + " names no partitions");

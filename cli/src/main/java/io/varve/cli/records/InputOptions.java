@@ -6,6 +6,7 @@ import io.varve.proto.AclWords;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
@@ -38,9 +39,8 @@ final class InputOptions {
     @Option(
             names = "--encoding",
             paramLabel = "NAME",
-            description =
-                    "The encoding of csv or objects without a byte-order mark, such as windows-1252 (default: UTF-8 or UTF-16).")
-    private @Nullable Charset encoding;
+            description = "The encoding of csv or objects, such as windows-1252 or UTF-16 (default: UTF-8).")
+    private Charset encoding = StandardCharsets.UTF_8;
 
     @Option(
             names = "--keep-partitions",

@@ -5,17 +5,17 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
- * Checks the encoding and line endings at the beginning of text input, which could otherwise silently yield the wrong records. Input that cannot
- * be split is refused, and lesser problems cause a notice. Stateless.
+ * Checks the byte-order mark and the line endings at the beginning of raw input, which could otherwise silently yield the wrong records. The input is
+ * never decoded. Input that cannot be split is refused, and lesser problems cause a notice. Stateless.
  */
 final class TextCheck {
-    private static final byte[] BYTE_ORDER_MARK = {(byte) 0xef, (byte) 0xbb, (byte) 0xbf};
-    /** This many bytes suffice to detect an encoding, and fit into one read from a pipe. */
-    private static final int SAMPLE_BYTES = 1024;
+    private static final Pattern UTF_8_MARK = Pattern.compile("\\xEF\\xBB\\xBF");
+    private static final Pattern WIDE_MARK =
+            Pattern.compile("(?<utf32>\\xFF\\xFE\\x00\\x00|\\x00\\x00\\xFE\\xFF)|\\xFF\\xFE|\\xFE\\xFF");
 
     private TextCheck() {}
 
@@ -24,9 +24,11 @@ final class TextCheck {
         boolean ends = input.reaches(end);
         ByteBuffer ahead = input.ahead();
         String closing = new String(end, StandardCharsets.ISO_8859_1);
-        // One-letter records with NUL terminators look like UTF-16.
-        String wide = closing.contains("\0") ? null : wideEncoding(ahead);
-        if (wide != null) {
+        CharSequence start = StandardCharsets.ISO_8859_1.decode(ahead.slice(0, Math.min(ahead.remaining(), 4)));
+        Matcher mark = WIDE_MARK.matcher(start);
+        // A terminator with a NUL is meant for binary records, which may begin with any bytes.
+        if (mark.lookingAt() && !closing.contains("\0")) {
+            String wide = mark.group("utf32") == null ? "UTF-16" : "UTF-32";
             throw new RecordSource.InvalidInputException(
                     "the input is " + wide + ", which cannot be split into records because a line feed is not one byte",
                     "convert it first: iconv -f " + wide + " -t UTF-8 FILE | varve produce TOPIC");
@@ -39,9 +41,8 @@ final class TextCheck {
                     "the lines end in \\r\\n, and the \\r is part of each record; to drop it, use a format that ends in \\r\\n,"
                             + " such as -f '%v\\r\\n'");
         }
-        if (ahead.remaining() >= BYTE_ORDER_MARK.length
-                && ahead.slice(0, BYTE_ORDER_MARK.length).equals(ByteBuffer.wrap(BYTE_ORDER_MARK))) {
-            input.exactly(BYTE_ORDER_MARK.length);
+        if (mark.usePattern(UTF_8_MARK).lookingAt()) {
+            input.exactly(mark.end());
             notices.accept("the byte-order mark at the beginning is not part of the first record");
         }
     }
@@ -70,31 +71,5 @@ final class TextCheck {
             }
         }
         return false;
-    }
-
-    /** Detects UTF-16 or UTF-32 by a byte-order mark, or UTF-16 by alternating zero bytes. Returns null for other input. */
-    private static @Nullable String wideEncoding(ByteBuffer bytes) {
-        byte[] begin = new byte[Math.min(bytes.remaining(), SAMPLE_BYTES) & ~1];
-        bytes.get(0, begin);
-        if (startsWith(begin, 0xff, 0xfe, 0, 0) || startsWith(begin, 0, 0, 0xfe, 0xff)) {
-            return "UTF-32";
-        }
-        if (startsWith(begin, 0xff, 0xfe) || startsWith(begin, 0xfe, 0xff)) {
-            return "UTF-16";
-        }
-        int[] zeros = new int[2];
-        for (int i = 0; i < begin.length; i++) {
-            zeros[i & 1] += begin[i] == 0 ? 1 : 0;
-        }
-        int eighths = 8 * Math.max(zeros[0], zeros[1]);
-        if (begin.length < 4 || Math.min(zeros[0], zeros[1]) > 0 || eighths < 3 * begin.length) {
-            return null;
-        }
-        return zeros[0] == 0 ? "UTF-16LE" : "UTF-16BE";
-    }
-
-    private static boolean startsWith(byte[] bytes, int... begin) {
-        return bytes.length >= begin.length
-                && IntStream.range(0, begin.length).allMatch(i -> (bytes[i] & 0xff) == begin[i]);
     }
 }

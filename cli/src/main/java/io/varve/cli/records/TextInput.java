@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
 
+import io.varve.cli.EncodingOption;
 import io.varve.cli.InputFile;
 import io.varve.cli.Units;
 import io.varve.cli.records.RecordSource.InvalidInputException;
@@ -29,12 +30,13 @@ final class TextInput extends Reader {
     private final Reader decoded;
     private char previous = '\n';
     private long line = 1;
-    private boolean invalid;
+    /** What ended the text on the current line, if anything has. */
+    private @Nullable String invalid;
+
     private long recordLine = 1;
     private int recordChars;
 
-    /** @param declared the encoding of input without a byte-order mark, or null to detect a form of Unicode */
-    TextInput(InputStream in, @Nullable Charset declared) throws IOException {
+    TextInput(InputStream in, Charset declared) throws IOException {
         byte[] start = new DataInputStream(in).readNBytes(4);
         charset = InputFile.charset(start, "the input", declared);
         decoded = new InputStreamReader(
@@ -52,10 +54,9 @@ final class TextInput extends Reader {
 
     @Override
     public int read(char[] target, int offset, int length) throws IOException {
-        if (invalid) {
+        if (invalid != null) {
             throw new InvalidInputException(
-                    "line " + line + " is not valid " + charset,
-                    "name the encoding with --encoding; Excel's is windows-1252 in Western Europe and the Americas");
+                    "the input is not %s text (line %d has %s)".formatted(charset, line, invalid), EncodingOption.HINT);
         }
         if (recordChars > MAX_RECORD_CHARS) {
             throw new InvalidInputException(
@@ -65,12 +66,13 @@ final class TextInput extends Reader {
         }
         int read = decoded.read(target, offset, Math.min(length, CHUNK_CHARS));
         int end = offset;
-        for (int i = offset; i < offset + read && !invalid; i++) {
+        for (int i = offset; i < offset + read && invalid == null; i++) {
             char next = target[i];
-            invalid = next == INVALID;
+            // UTF-16 without a mark is valid UTF-8, with a NUL beside each letter.
+            invalid = next == INVALID ? "an invalid byte" : next == 0 ? "a NUL character" : null;
             // Concatenated files have a byte-order mark each, and DOS tools end a file with Ctrl-Z.
             boolean mark = (next == '\ufeff' || next == '\u001a') && (previous == '\n' || previous == '\r');
-            if (!invalid && !mark) {
+            if (invalid == null && !mark) {
                 line += next == '\r' || (next == '\n' && previous != '\r') ? 1 : 0;
                 target[end++] = next;
                 previous = next;

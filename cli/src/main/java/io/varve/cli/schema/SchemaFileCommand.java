@@ -7,6 +7,7 @@ import static io.varve.proto.v1.SchemaServiceGrpc.getListSubjectsMethod;
 import static io.varve.proto.v1.SchemaServiceGrpc.getRegisterSchemaMethod;
 
 import io.varve.cli.CommandFailure;
+import io.varve.cli.EncodingOption;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.InputFile;
 import io.varve.cli.ReportCommand;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -57,6 +59,9 @@ abstract class SchemaFileCommand extends ReportCommand {
                     "Normalize the schema, so that the order of its properties, imports and options does not matter.")
     boolean normalize;
 
+    @Mixin
+    private EncodingOption encoding = new EncodingOption();
+
     final Schema schema() throws IOException {
         Schema.Builder schema = Schema.newBuilder();
         for (String reference : references) {
@@ -76,7 +81,7 @@ abstract class SchemaFileCommand extends ReportCommand {
         if (file.toString().equals("-") && console().inputIsTerminal()) {
             printlnToErr("reading the schema from the terminal; press Ctrl-D to finish");
         }
-        String text = InputFile.read(file, console(), MAX_FILE_BYTES);
+        String text = InputFile.read(file, encoding.charset(), console(), MAX_FILE_BYTES);
         if (text.isBlank()) {
             throw CommandFailure.usage(InputFile.name(file) + " is empty", "give a file that contains a schema");
         }

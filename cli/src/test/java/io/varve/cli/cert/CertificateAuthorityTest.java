@@ -85,6 +85,19 @@ class CertificateAuthorityTest {
         assertThatThrownBy(() -> CertificateAuthority.open(directory)).hasMessageContaining("belongs to ca.key");
     }
 
+    @Test
+    void shouldReadItsFilesInUtf8WithAMarkAndNameAnotherEncoding() throws Exception {
+        CertificateAuthority.create(directory);
+        Path key = directory.resolve("ca.key");
+        String marked = "\ufeff" + Files.readString(key).replace("\n", "\r\n");
+
+        Files.writeString(key, marked);
+        assertTrusted(issue(NODE));
+
+        Files.write(key, marked.getBytes("UTF-16LE"));
+        assertThatThrownBy(() -> CertificateAuthority.open(directory)).hasMessageContaining("ca.key is not UTF-8 text");
+    }
+
     private Path issue(Subject subject) {
         CertificateAuthority.open(directory).issue(subject, subject.outputDirectory(directory));
         return subject.outputDirectory(directory).resolve("tls.crt");

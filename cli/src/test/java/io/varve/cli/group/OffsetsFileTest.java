@@ -59,9 +59,11 @@ class OffsetsFileTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"UTF-16", "UTF-16LE", "UTF-16BE", "windows-1252"})
-    void shouldReadOtherEncodings(String charset) throws IOException {
-        assertThat(read("Stand M\u00e4rz\norders,0,5".getBytes(Charset.forName(charset))))
-                .containsExactly("orders:0=5");
+    void shouldReadAnotherEncodingOnlyWhenItIsNamed(String charset) throws IOException {
+        byte[] content = "Stand M\u00e4rz\norders,0,5".getBytes(charset);
+
+        assertThat(read(content, Charset.forName(charset))).containsExactly("orders:0=5");
+        assertThatThrownBy(() -> read(content)).hasMessageContaining("is not UTF-8 text (line 1 ");
     }
 
     @ParameterizedTest
@@ -96,13 +98,19 @@ class OffsetsFileTest {
     void shouldRefuseAFileOfAnotherGroupAndOneThatIsMissing() {
         assertThatThrownBy(() -> read("shipping,orders,0,9".getBytes(StandardCharsets.UTF_8)))
                 .hasMessageEndingWith("has no line for group billing, only for shipping");
-        assertThatThrownBy(() -> OffsetsFile.read(directory.resolve("none"), "billing", notes::add))
+        assertThatThrownBy(() ->
+                        OffsetsFile.read(directory.resolve("none"), StandardCharsets.UTF_8, "billing", notes::add))
                 .isInstanceOf(CommandFailure.class)
                 .hasMessageContaining("there is no file");
     }
 
     private List<String> read(byte[] content) throws IOException {
-        return OffsetsFile.read(Files.write(directory.resolve("offsets.csv"), content), "billing", notes::add).stream()
+        return read(content, StandardCharsets.UTF_8);
+    }
+
+    private List<String> read(byte[] content, Charset encoding) throws IOException {
+        return OffsetsFile.read(Files.write(directory.resolve("offsets.csv"), content), encoding, "billing", notes::add)
+                .stream()
                 .map(reset -> reset.getTopic() + ":" + reset.getPartition() + "=" + reset.getOffset())
                 .toList();
     }

@@ -47,7 +47,7 @@ class PlanFileTest {
     void shouldReadWhatItWrote() {
         Path file = directory.resolve("plan.json");
         PlanFile.write(file, PLAN);
-        assertThat(PlanFile.read(file)).isEqualTo(Moves.of(PLAN));
+        assertThat(PlanFile.read(file, StandardCharsets.UTF_8)).isEqualTo(Moves.of(PLAN));
     }
 
     @Test
@@ -56,18 +56,18 @@ class PlanFileTest {
         Files.writeString(file, """
                 {"version":1,"partitions":[
                   {"topic":"orders","partition":7,"replicas":[4,2,3],"log_dirs":["any","any","any"]}]}""");
-        assertThat(PlanFile.read(file)).isEqualTo(Moves.of(PLAN));
+        assertThat(PlanFile.read(file, StandardCharsets.UTF_8)).isEqualTo(Moves.of(PLAN));
     }
 
     @Test
     void shouldNameWhatIsWrongWithAFile() throws IOException {
         Path file = directory.resolve("plan.json");
         Files.writeString(file, "{\n\"partitions\": [}");
-        assertThatThrownBy(() -> PlanFile.read(file)).hasMessageContaining("line 2");
+        assertThatThrownBy(() -> PlanFile.read(file, StandardCharsets.UTF_8)).hasMessageContaining("line 2");
         Files.writeString(file, "{\"version\":1}");
-        assertThatThrownBy(() -> PlanFile.read(file)).hasMessageContaining("no partitions");
+        assertThatThrownBy(() -> PlanFile.read(file, StandardCharsets.UTF_8)).hasMessageContaining("no partitions");
         Files.writeString(file, "{\"partitions\":[{\"topic\":\"orders\",\"partition\":7,\"replicas\":[\"a\"]}]}");
-        assertThatThrownBy(() -> PlanFile.read(file)).hasMessageContaining("\"a\"");
+        assertThatThrownBy(() -> PlanFile.read(file, StandardCharsets.UTF_8)).hasMessageContaining("\"a\"");
     }
 
     @ParameterizedTest
@@ -81,14 +81,14 @@ class PlanFileTest {
     void shouldIgnoreWhatCannotChangeAPlan(String form) throws IOException {
         Path file = Files.writeString(
                 directory.resolve("plan.json"), form.formatted(plan(ENTRY + "," + ENTRY)), StandardCharsets.UTF_16);
-        assertThat(PlanFile.read(file)).isEqualTo(Moves.of(PLAN));
+        assertThat(PlanFile.read(file, StandardCharsets.UTF_16)).isEqualTo(Moves.of(PLAN));
     }
 
     @Test
     void shouldReadAPlanWithoutMoves() {
         Path file = directory.resolve("plan.json");
         PlanFile.write(file, PlanReassignmentsResponse.getDefaultInstance());
-        assertThat(PlanFile.read(file)).isEmpty();
+        assertThat(PlanFile.read(file, StandardCharsets.UTF_8)).isEmpty();
     }
 
     @Test
@@ -104,7 +104,7 @@ class PlanFileTest {
 
     private void assertRefused(String text, int line, String problem) throws IOException {
         Path file = Files.writeString(directory.resolve("plan.json"), text);
-        assertThatThrownBy(() -> PlanFile.read(file))
+        assertThatThrownBy(() -> PlanFile.read(file, StandardCharsets.UTF_8))
                 .hasMessageStartingWith("line " + line + " of ")
                 .hasMessageContaining(problem);
     }

@@ -51,8 +51,12 @@ class CsvInputTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"UTF-16", "UTF-16LE", "UTF-16BE", "x-UTF-16LE-BOM", "X-UTF-32LE-BOM"})
-    void shouldDetectTheFormsOfUnicode(String encoding) throws IOException {
+    void shouldReadOtherFormsOfUnicodeOnlyWhenTheyAreNamed(String encoding) throws IOException {
         assertThat(read(new ByteArrayInputStream(CLEAN.getBytes(encoding)), KEYED))
+                .singleElement()
+                .asString()
+                .startsWith("the input is not UTF-8 text (line 1 has ");
+        assertThat(read(new ByteArrayInputStream(CLEAN.getBytes(encoding)), KEYED + "--encoding " + encoding))
                 .isEqualTo(RECORDS);
     }
 
@@ -63,7 +67,8 @@ class CsvInputTest {
         assertThat(read(new ByteArrayInputStream(excel), KEYED))
                 .last()
                 .asString()
-                .startsWith("line 3 is not valid UTF-8 (name the encoding with --encoding");
+                .startsWith(
+                        "the input is not UTF-8 text (line 3 has an invalid byte) (name the encoding with --encoding");
         assertThat(read(new ByteArrayInputStream(excel), KEYED + "--encoding windows-1252"))
                 .isEqualTo(RECORDS);
         assertThat(read("\ufeff" + CLEAN, KEYED + "--encoding windows-1252")).isEqualTo(RECORDS);
@@ -172,7 +177,7 @@ class CsvInputTest {
                 Set.of("null", "string"));
         RecordSource source = new CsvInput(
                 new TextInput(
-                        new ByteArrayInputStream("zip,n,day,note\n12,12,2026-01-31,\n,,,x".getBytes(UTF_8)), null),
+                        new ByteArrayInputStream("zip,n,day,note\n12,12,2026-01-31,\n,,,x".getBytes(UTF_8)), UTF_8),
                 new CsvOptions(),
                 name -> types.getOrDefault(name, Set.of()),
                 notice -> {});

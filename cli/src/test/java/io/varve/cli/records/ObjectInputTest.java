@@ -25,7 +25,7 @@ class ObjectInputTest {
             })
     void shouldReadTheSameRecordsHoweverTheObjectsWereSaved(String text) throws IOException {
         for (String encoding : new String[] {"UTF-8", "UTF-16LE"}) {
-            assertThat(read(new ByteArrayInputStream(text.getBytes(encoding)), "--key-field id"))
+            assertThat(read(new ByteArrayInputStream(text.getBytes(encoding)), "--key-field id --encoding " + encoding))
                     .containsExactly("12345678901234567890 " + FIRST, "é😀 " + SECOND);
         }
     }

@@ -23,12 +23,10 @@ class TextCheckTest {
     private final List<String> notices = new ArrayList<>();
 
     @Test
-    void shouldRefuseTextWhoseLineFeedsAreTwoBytes() {
+    void shouldRefuseTextWhoseMarkSaysThatALineFeedIsSeveralBytes() {
         String lines = "one\r\ntwo\r\n";
         checkRefused("%v\\n", ("\ufeff" + lines).getBytes(UTF_16LE), "the input is UTF-16,");
         checkRefused("%v\\n", ("\ufeff" + lines).getBytes(UTF_16BE), "the input is UTF-16,");
-        checkRefused("%k\\t%v\\n", "k\tv\n".getBytes(UTF_16LE), "the input is UTF-16LE,");
-        checkRefused("%v\\n", lines.getBytes(UTF_16BE), "the input is UTF-16BE,");
         checkRefused("%v\\n", ("\ufeff" + lines).getBytes(Charset.forName("UTF-32LE")), "the input is UTF-32,");
     }
 
@@ -55,6 +53,13 @@ class TextCheckTest {
         assertThat(read("%v\\n\\n", "a\nb\n".getBytes(UTF_8))).containsExactly("a\nb\n");
         assertThat(read("%v\\0", "a\0b\0c\0".getBytes(UTF_8))).containsExactly("a", "b", "c");
         assertThat(read("%v\\n", "a\u00ff\0b\n".getBytes(ISO_8859_1))).containsExactly("a\u00ff\0b");
+        assertThat(notices).isEmpty();
+    }
+
+    @Test
+    void shouldSendLinesWithoutAMarkAsTheyAre() throws IOException {
+        assertThat(read("%v\\n", "\1\0\2\0\n\0\3\0".getBytes(UTF_8))).containsExactly("\1\0\2\0", "\0\3\0");
+        assertThat(read("%v\\n", "Łódź\n".getBytes("windows-1250"))).containsExactly("\u00a3\u00f3d\u009f");
         assertThat(notices).isEmpty();
     }
 

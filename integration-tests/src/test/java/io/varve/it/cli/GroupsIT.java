@@ -68,7 +68,7 @@ class GroupsIT {
                 CLUSTER.directory().resolve("positions.csv"),
                 "\ufefftopic;partition;offset\r\norders;1;1\r\n",
                 StandardCharsets.UTF_16LE);
-        varve.ok("group", "reset-offsets", "billing", "--to", "file:" + file, "--execute");
+        varve.ok("group", "reset-offsets", "billing", "--to", "file:" + file, "--encoding", "UTF-16", "--execute");
         assertThat(varve.text("consume", "orders", "-g", "billing").lines()).containsExactly("c");
 
         String hint =

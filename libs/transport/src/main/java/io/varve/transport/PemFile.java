@@ -2,44 +2,29 @@
 package io.varve.transport;
 
 import io.varve.proto.ShellWord;
+import io.varve.proto.Text;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Certificates and keys as people save them: PEM with anything around it, line ends and encoding of any system, or the bare bytes (DER).
- * *Immutable.*
- */
+/** A file of certificates or a key in PEM. What surrounds the blocks is ignored, whatever its encoding. <i>Immutable.</i> */
 final class PemFile {
     private static final Pattern BLOCK =
             Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \\1-----", Pattern.DOTALL);
-
-    /** What a DER file of either kind begins with. */
-    private static final byte SEQUENCE = 0x30;
-
-    private static final String SEQUENCE_START = "30([0-7].|80|81..|82....|83......)";
-    /** A PFX begins with its version, 3. */
-    private static final Pattern PKCS12 = Pattern.compile(SEQUENCE_START + "020103");
-    /** An EncryptedPrivateKeyInfo begins with an algorithm of PKCS#5 or PKCS#12. */
-    private static final Pattern ENCRYPTED_DER =
-            Pattern.compile(SEQUENCE_START + SEQUENCE_START + "06..2a864886f70d01(05|0c)");
-
-    private static final String JKS = "feedfeed";
 
     private final Path file;
     private final List<Block> blocks;
@@ -51,7 +36,7 @@ final class PemFile {
         this.file = file;
         this.bytes = bytes;
         this.blocks = new ArrayList<>();
-        Matcher found = BLOCK.matcher(text(bytes));
+        Matcher found = BLOCK.matcher(new String(bytes, StandardCharsets.ISO_8859_1));
         while (found.find()) {
             blocks.add(new Block(found.group(1), found.group(2).strip()));
         }
@@ -71,12 +56,6 @@ final class PemFile {
         }
     }
 
-    private static String text(byte[] bytes) {
-        boolean utf16 = bytes.length > 1 && (bytes[0] & 0xff) + (bytes[1] & 0xff) == 0xff + 0xfe;
-        Charset charset = utf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
-        return new String(bytes, charset);
-    }
-
     Path path() {
         return file;
     }
@@ -87,7 +66,7 @@ final class PemFile {
 
     /** In the order of the file; at least one. */
     List<X509Certificate> certificates() throws TlsFileException {
-        refuseKeyStore("-nokeys", ".crt");
+        requirePem("x509", "-nokeys", ".crt");
         try {
             CertificateFactory factory = CertificateFactory.getInstance("X.509");
             List<X509Certificate> all = new ArrayList<>();
@@ -96,9 +75,6 @@ final class PemFile {
                     all.add((X509Certificate)
                             factory.generateCertificate(new ByteArrayInputStream(decoded(block.body))));
                 }
-            }
-            if (blocks.isEmpty() && isDer()) {
-                all.add((X509Certificate) factory.generateCertificate(new ByteArrayInputStream(bytes)));
             }
             if (all.isEmpty()) {
                 throw new TlsFileException(
@@ -112,21 +88,18 @@ final class PemFile {
     }
 
     PrivateKey privateKey() throws TlsFileException {
-        refuseKeyStore("-nocerts -nodes", ".key");
-        if (blocks.isEmpty() && ENCRYPTED_DER.matcher(startInHex()).lookingAt()) {
-            throw encrypted(" -inform DER");
-        }
+        requirePem("pkey", "-nocerts -nodes", ".key");
         try {
             for (Block block : blocks) {
                 if (block.label.equals("ENCRYPTED PRIVATE KEY") || block.body.contains("4,ENCRYPTED")) {
-                    throw encrypted("");
+                    throw new TlsFileException(
+                            "the key in " + file + " is protected by a password",
+                            "use a decrypted copy in its place: openssl pkey -in " + quoted("") + " -out "
+                                    + quoted(".plain"));
                 }
                 if (block.label.endsWith("PRIVATE KEY")) {
                     return PrivateKeys.of(block.label, decoded(block.body));
                 }
-            }
-            if (blocks.isEmpty() && isDer()) {
-                return PrivateKeys.of("PRIVATE KEY", bytes);
             }
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new TlsFileException(
@@ -139,41 +112,52 @@ final class PemFile {
                 file + " contains no private key", "use a PEM file with the line -----BEGIN PRIVATE KEY-----");
     }
 
-    private TlsFileException encrypted(String options) {
-        return new TlsFileException(
-                "the key in " + file + " is protected by a password",
-                "use a decrypted copy in its place: openssl pkey" + options + " -in " + quoted("") + " -out "
-                        + quoted(".plain"));
+    /**
+     * Refuses a binary file with the command that converts it.
+     *
+     * @param tool the command of {@code openssl} that converts what the caller needs from DER
+     * @param selection the options with which {@code openssl pkcs12} extracts it
+     */
+    private void requirePem(String tool, String selection, String suffix) throws TlsFileException {
+        try {
+            if (blocks.isEmpty()) {
+                Text.decode(bytes, StandardCharsets.UTF_8);
+            }
+        } catch (IllegalArgumentException notText) {
+            String extract = " " + selection + " -out " + quoted(suffix);
+            throw switch (keyStoreType()) {
+                case "PKCS12" ->
+                    new TlsFileException(
+                            file + " is a PKCS#12 key store, and Varve reads PEM",
+                            "use a converted copy in its place (an old store needs -legacy too): openssl pkcs12 -in "
+                                    + quoted("") + extract);
+                case "JKS", "JCEKS" ->
+                    new TlsFileException(
+                            file + " is a Java key store (JKS), and Varve reads PEM",
+                            "convert it through PKCS#12: keytool -importkeystore -srckeystore " + quoted("")
+                                    + " -destkeystore " + quoted(".p12")
+                                    + " -deststoretype PKCS12 && openssl pkcs12 -in " + quoted(".p12") + extract);
+                default ->
+                    new TlsFileException(
+                            file + " " + notText.getMessage() + ", and Varve reads PEM",
+                            "save a PEM file as UTF-8, or use a converted copy of a DER file: openssl " + tool
+                                    + " -inform DER -in " + quoted("") + " -out " + quoted(suffix));
+            };
+        }
     }
 
-    /** @param selection the options with which {@code openssl pkcs12} extracts what the caller needs */
-    private void refuseKeyStore(String selection, String suffix) throws TlsFileException {
-        if (PKCS12.matcher(startInHex()).lookingAt()) {
-            throw new TlsFileException(
-                    file + " is a PKCS#12 key store, and Varve reads PEM",
-                    "use a converted copy in its place (an old store needs -legacy too): openssl pkcs12 -in "
-                            + quoted("") + " " + selection + " -out " + quoted(suffix));
+    /** Returns an empty text unless the file is a key store. */
+    private String keyStoreType() {
+        try {
+            return KeyStore.getInstance(file.toFile(), (char[]) null).getType();
+        } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
+            return "";
         }
-        if (startInHex().startsWith(JKS)) {
-            throw new TlsFileException(
-                    file + " is a Java key store (JKS), and Varve reads PEM",
-                    "convert it through PKCS#12: keytool -importkeystore -srckeystore " + quoted("") + " -destkeystore "
-                            + quoted(".p12") + " -deststoretype PKCS12 && openssl pkcs12 -in " + quoted(".p12") + " "
-                            + selection + " -out " + quoted(suffix));
-        }
-    }
-
-    private String startInHex() {
-        return HexFormat.of().formatHex(bytes, 0, Math.min(bytes.length, 24));
     }
 
     /** The file's name with a suffix, as a word for a shell. */
     private String quoted(String suffix) {
         return ShellWord.of(file + suffix);
-    }
-
-    private boolean isDer() {
-        return bytes.length > 0 && bytes[0] == SEQUENCE;
     }
 
     private static byte[] decoded(String body) {

@@ -14,6 +14,7 @@ import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -64,9 +65,9 @@ class PemFileTest {
         assertThat(file("\ufeffsubject=CN = node\r\n" + pem.replace("\n", "\r\n") + "\r\n\r\n")
                         .certificates())
                 .containsExactly(made.getCertificate());
-        assertThat(file(("\ufeff" + pem).getBytes(StandardCharsets.UTF_16LE)).certificates())
+        assertThat(file(("friendlyName: M\u00fcller\n" + pem).getBytes(StandardCharsets.ISO_8859_1))
+                        .certificates())
                 .containsExactly(made.getCertificate());
-        assertThat(file(made.getCertificate().getEncoded()).certificates()).containsExactly(made.getCertificate());
         assertThat(file(pem + pem).certificates()).hasSize(2);
     }
 
@@ -80,7 +81,6 @@ class PemFileTest {
                 .isEqualTo(made.getKeyPair().getPrivate());
         assertThat(file(block("PRIVATE KEY", pkcs8)).privateKey()).isEqualTo(rsa.getPrivate());
         assertThat(file(block("RSA PRIVATE KEY", pkcs1)).privateKey()).isEqualTo(rsa.getPrivate());
-        assertThat(file(pkcs8).privateKey()).isEqualTo(rsa.getPrivate());
         assertThat(file(EC_KEY).privateKey().getAlgorithm()).isEqualTo("EC");
     }
 
@@ -93,6 +93,15 @@ class PemFileTest {
     private static String block(String label, byte[] der) {
         return "-----BEGIN " + label + "-----\n" + Base64.getMimeEncoder().encodeToString(der) + "\n-----END " + label
                 + "-----\n";
+    }
+
+    @Test
+    void shouldRefuseUtf16AndDer() throws Exception {
+        byte[] wide = made.getCertificatePEM().getBytes(StandardCharsets.UTF_16);
+        for (byte[] content : List.of(wide, made.getCertificate().getEncoded())) {
+            assertThatThrownBy(() -> file(content).certificates()).hasMessageContaining("is not UTF-8 text");
+            assertThatThrownBy(() -> file(content).privateKey()).hasMessageContaining("is not UTF-8 text");
+        }
     }
 
     @Test

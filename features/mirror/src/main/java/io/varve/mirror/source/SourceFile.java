@@ -3,12 +3,11 @@ package io.varve.mirror.source;
 
 import io.varve.mirror.api.Answer;
 import io.varve.mirror.api.SourceFailure.Reason;
+import io.varve.proto.Text;
 import io.varve.record.Sizes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.StringReader;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -102,19 +101,11 @@ final class SourceFile {
         return settings;
     }
 
-    /** Accepts what editors write: UTF-8 with or without a BOM, UTF-16 with one, and the Latin-1 of Java's properties files. */
     private static String decode(byte[] bytes) {
-        if (bytes.length >= 2 && ((bytes[0] == -1 && bytes[1] == -2) || (bytes[0] == -2 && bytes[1] == -1))) {
-            return new String(bytes, StandardCharsets.UTF_16);
-        }
         try {
-            String text = StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(bytes))
-                    .toString();
-            return text.startsWith("\uFEFF") ? text.substring(1) : text;
-        } catch (CharacterCodingException e) {
-            return new String(bytes, StandardCharsets.ISO_8859_1);
+            return Text.decode(bytes, StandardCharsets.UTF_8);
+        } catch (IllegalArgumentException e) {
+            throw SourceConfig.invalid("the content " + e.getMessage() + ": save it as UTF-8");
         }
     }
 

@@ -23,15 +23,22 @@ class SourceFileTest {
     Path directory;
 
     @ParameterizedTest
-    @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE", "ISO-8859-1"})
-    void shouldReadWhatEditorsWrite(String charset) throws IOException {
+    @ValueSource(strings = {"UTF-16", "UTF-16LE", "ISO-8859-1"})
+    void shouldRefuseAnotherEncodingWithoutQuotingThePassword(String charset) throws IOException {
+        Files.writeString(directory.resolve("old.properties"), "sasl.password=s3cret\u00fc", Charset.forName(charset));
+
+        assertThat(SourceFixture.message(new SourceFile(directory, "old").read(), Reason.INVALID_SOURCE_FILE))
+                .contains("old.properties", "is not UTF-8 text (line 1 ", "save it as UTF-8")
+                .doesNotContain("s3cret");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "\uFEFF"})
+    void shouldReadWhatEditorsWrite(String mark) throws IOException {
         String text =
                 "bootstrap.servers = SASL_SSL://a.invalid:9092, [2001:db8::1]:9093 \r\nsecurity.protocol=sasl_ssl\r\nsasl.mechanism=plain\r\n"
                         + "sasl.username=link\r\nsasl.password=gr\u00fcn=#1 \r\n# From a client's file:\r\nacks=all\r\nsession.timeout.ms=45000\r\n";
-        Files.writeString(
-                directory.resolve("old.properties"),
-                (charset.startsWith("UTF") ? "\uFEFF" : "") + text,
-                Charset.forName(charset));
+        Files.writeString(directory.resolve("old.properties"), mark + text);
 
         SourceConfig config = new SourceFile(directory, "old").read().value();
 
