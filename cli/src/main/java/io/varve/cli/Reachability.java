@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli;
 
+import com.google.common.net.HostAndPort;
 import io.varve.cli.local.LocalNodes;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -73,9 +74,8 @@ final class Reachability {
                     .isEmpty()) {
                 return null; // The local node may still be starting.
             }
-            int colon = address.lastIndexOf(':');
-            String host = address.substring(0, colon).strip().replaceAll("^\\[|]$", "");
-            why = probe(host, Integer.parseInt(address.substring(colon + 1).strip()), waited);
+            HostAndPort parsed = HostAndPort.fromString(address.strip());
+            why = probe(parsed.getHost(), parsed.getPort(), waited);
             if (why == null) {
                 return null;
             }

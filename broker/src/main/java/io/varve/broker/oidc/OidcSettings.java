@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.oidc;
 
+import io.varve.transport.LoopbackHost;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,8 +34,6 @@ public record OidcSettings(
     public static final String DEFAULT_SUBJECT_CLAIM = "sub";
     public static final String DEFAULT_GROUPS_CLAIM = "groups";
     public static final String DEFAULT_PRINCIPAL_PREFIX = "oidc:";
-
-    private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.\\d{1,3}){3}|\\[::1]");
 
     /** When a token without the groups claim is refused. */
     public enum GroupsRequirement {
@@ -107,8 +105,7 @@ public record OidcSettings(
                 && url.getUserInfo() == null
                 && (isHttps(url)
                         || ("http".equalsIgnoreCase(url.getScheme())
-                                && LOOPBACK.matcher(host.toLowerCase(Locale.ROOT))
-                                        .matches()));
+                                && LoopbackHost.is(host.toLowerCase(Locale.ROOT))));
     }
 
     static boolean isHttps(URI url) {

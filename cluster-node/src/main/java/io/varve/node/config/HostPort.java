@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.config;
 
+import com.google.common.net.HostAndPort;
+import io.varve.transport.LoopbackHost;
 import java.net.InetSocketAddress;
 import java.util.Set;
 
@@ -23,26 +25,18 @@ public record HostPort(String host, int port) {
 
     /** Reads {@code host:port} or {@code [ipv6]:port}. */
     public static HostPort parse(String text) {
-        int colon = text.lastIndexOf(':');
-        if (colon < 0) {
+        HostAndPort address;
+        try {
+            address = HostAndPort.fromString(text.strip()).requireBracketsForIPv6();
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(
+                    "must be HOST:PORT with a port from 0 to 65535, and an IPv6 address in brackets, but is '" + text
+                            + "'");
+        }
+        if (!address.hasPort()) {
             throw new IllegalArgumentException("must be HOST:PORT, but is '" + text + "'");
         }
-        String host = text.substring(0, colon).strip();
-        if (host.startsWith("[") && host.endsWith("]")) {
-            host = host.substring(1, host.length() - 1);
-        } else if (host.indexOf(':') >= 0) {
-            throw new IllegalArgumentException(
-                    "must have an IPv6 address in brackets, as in [::1]:7171, but is '" + text + "'");
-        }
-        return new HostPort(host, portOf(text.substring(colon + 1).strip(), text));
-    }
-
-    private static int portOf(String port, String text) {
-        try {
-            return Integer.parseInt(port);
-        } catch (NumberFormatException e) {
-            throw new IllegalArgumentException("must be HOST:PORT with a number as port, but is '" + text + "'");
-        }
+        return new HostPort(address.getHost().strip(), address.getPort());
     }
 
     public HostPort withPort(int other) {
@@ -51,7 +45,7 @@ public record HostPort(String host, int port) {
 
     /** Returns whether the host is written as a loopback address. It does not resolve names. */
     public boolean isLoopback() {
-        return host.equals("localhost") || host.equals("::1") || host.matches("127(\\.\\d{1,3}){3}");
+        return LoopbackHost.is(host);
     }
 
     /** Returns whether the host stands for all local addresses. A node can bind such an address, but must not advertise it. */

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.console;
 
+import com.google.common.net.HostAndPort;
+import io.varve.transport.LoopbackHost;
 import java.net.InetAddress;
 import java.util.Locale;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,18 +16,14 @@ import org.jspecify.annotations.Nullable;
  * @param isRemote whether requests may come from addresses other than loopback; Host and Origin are checked either way
  */
 public record SameSite(@Nullable Predicate<String> certified, boolean isRemote) {
-    private static final Pattern LOOPBACK = Pattern.compile("localhost|127([.]\\d{1,3}){3}|::1");
-
     /** Returns why the request is refused, or an empty text. The Host header may name any port, because a tunnel has its own. */
     String refusal(InetAddress from, @Nullable String host, @Nullable String origin) {
         if (!isRemote && !from.isLoopbackAddress()) {
             return "this console accepts requests only from the node's loopback; use a tunnel, or see"
                     + " console.clients in docs/console.md";
         }
-        String name = host == null
-                ? ""
-                : host.toLowerCase(Locale.ROOT).replaceFirst(":\\d+$", "").replaceFirst("^\\[(.*)]$", "$1");
-        if (!LOOPBACK.matcher(name).matches() && (certified == null || name.isEmpty() || !certified.test(name))) {
+        String name = hostName(host);
+        if (!LoopbackHost.is(name) && (certified == null || name.isEmpty() || !certified.test(name))) {
             return "the Host header of this request does not name this node; open the console "
                     + (certified == null ? "at localhost" : "at a host name in the node's certificate");
         }
@@ -34,5 +31,16 @@ public record SameSite(@Nullable Predicate<String> certified, boolean isRemote) 
             return "the Origin header of this request names another site; open the console at the node's own address";
         }
         return "";
+    }
+
+    /** Returns an empty text for a missing or malformed header. */
+    private static String hostName(@Nullable String header) {
+        try {
+            return header == null
+                    ? ""
+                    : HostAndPort.fromString(header).getHost().toLowerCase(Locale.ROOT);
+        } catch (IllegalArgumentException e) {
+            return "";
+        }
     }
 }

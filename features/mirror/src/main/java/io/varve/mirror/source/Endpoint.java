@@ -3,8 +3,8 @@ package io.varve.mirror.source;
 
 import io.varve.mirror.api.SourceMetadata;
 import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.kafka.common.utils.Utils;
 
 /**
  * An address to connect to.
@@ -18,14 +18,14 @@ record Endpoint(int broker, String host, int port) {
     private static final Pattern HOST = Pattern.compile("[\\w.:%-]{1,255}");
 
     /** As in Kafka, a listener name such as {@code PLAINTEXT://} may precede the address. */
-    private static final Pattern ADDRESS = Pattern.compile("(?:[\\w-]+://)?\\[?([^\\[\\]]+)]?:(\\d{1,5})");
-
     static Optional<Endpoint> parseBootstrap(String text) {
-        Matcher parts = ADDRESS.matcher(text);
-        return parts.matches()
-                ? Optional.of(new Endpoint(BOOTSTRAP, parts.group(1), Integer.parseInt(parts.group(2))))
-                        .filter(Endpoint::isValid)
-                : Optional.empty();
+        try {
+            return Optional.ofNullable(Utils.getPort(text))
+                    .map(port -> new Endpoint(BOOTSTRAP, Utils.getHost(text), port))
+                    .filter(Endpoint::isValid);
+        } catch (NumberFormatException e) {
+            return Optional.empty();
+        }
     }
 
     boolean isValid() {

@@ -2,7 +2,7 @@
 package io.varve.mirror.source;
 
 import io.varve.mirror.api.SourceFailure.Reason;
-import io.varve.mirror.source.AddressGuard.Network;
+import io.varve.transport.IpNetwork;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +21,7 @@ record SourceConfig(
         String clientId,
         @Nullable SourceTls tls,
         @Nullable Login login,
-        List<Network> allowedNetworks) {
+        List<IpNetwork> allowedNetworks) {
     static final String BOOTSTRAP_SERVERS = "bootstrap.servers";
     static final String PLAIN = "PLAIN";
 
@@ -68,7 +68,7 @@ record SourceConfig(
                     "it has TLS certificates, but security.protocol is " + protocol + ": set it to SSL or SASL_SSL");
         }
         List<Endpoint> bootstrap = bootstrap(required(settings, BOOTSTRAP_SERVERS));
-        List<Network> networks = networks(settings.getOrDefault(NETWORKS, ""));
+        List<IpNetwork> networks = networks(settings.getOrDefault(NETWORKS, ""));
         Login login = usesSasl
                 ? new Login(
                         oneOf(MECHANISM, required(settings, MECHANISM), MECHANISMS),
@@ -143,11 +143,11 @@ record SourceConfig(
         return List.copyOf(endpoints);
     }
 
-    private static List<Network> networks(String list) {
-        var networks = new ArrayList<Network>();
+    private static List<IpNetwork> networks(String list) {
+        var networks = new ArrayList<IpNetwork>();
         for (String item : items(list)) {
             try {
-                networks.add(Network.parse(item));
+                networks.add(IpNetwork.parse(item));
             } catch (IllegalArgumentException e) {
                 throw invalid(NETWORKS + " has \"" + Failures.quote(item)
                         + "\", but takes only addresses and networks such as 10.0.0.0/8");

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.netty.util.NetUtil;
-import io.varve.mirror.source.AddressGuard.Network;
+import io.varve.transport.IpNetwork;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -82,14 +82,14 @@ class AddressGuardTest {
             strings = {"kafka.invalid", "10.0.0.0/33", "10.0.0.0/-1", "10.0.0.0/", "10.0.0/8", "::/129", "10.0.0.0/8/8"
             })
     void shouldRefuseWhatIsNotANetwork(String text) {
-        assertThatIllegalArgumentException().isThrownBy(() -> Network.parse(text));
+        assertThatIllegalArgumentException().isThrownBy(() -> IpNetwork.parse(text));
     }
 
     private static Optional<String> refusal(byte[] address, boolean bootstrapIsLoopback, String... allowed) {
         return AddressGuard.refusal(
                 address,
                 bootstrapIsLoopback,
-                Stream.of(allowed).map(Network::parse).toList());
+                Stream.of(allowed).map(IpNetwork::parse).toList());
     }
 
     private static byte[] bytes(String address) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.cluster;
 
+import com.google.common.net.HostAndPort;
 import io.varve.broker.Broker;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
@@ -100,12 +101,10 @@ public record DescribeQuorum(Broker broker) implements Handler<DescribeQuorumReq
     }
 
     private static Node address(QuorumMember member) {
-        int colon = member.getAddress().lastIndexOf(':');
+        HostAndPort address = HostAndPort.fromString(member.getAddress());
         ListenerCollection listeners = new ListenerCollection();
-        listeners.add(new Listener()
-                .setName(LISTENER)
-                .setHost(member.getAddress().substring(0, colon))
-                .setPort(Integer.parseInt(member.getAddress().substring(colon + 1))));
+        listeners.add(
+                new Listener().setName(LISTENER).setHost(address.getHost()).setPort(address.getPort()));
         return new Node().setNodeId(member.getNodeId()).setListeners(listeners);
     }
 }
