@@ -77,6 +77,7 @@
     <avro.version>1.12.2</avro.version>
     <!-- Version 3 needs Jackson 3. -->
     <networknt.version>2.0.8</networknt.version>
+    <rhino.version>1.9.3</rhino.version>
     <jctools.version>4.0.7</jctools.version>
     <pcollections.version>5.0.0</pcollections.version>
     <zstd.version>1.6.0-3</zstd.version>
@@ -330,6 +331,11 @@
         <version>${slf4j.version}</version>
       </dependency>
       <dependency>
+        <groupId>org.slf4j</groupId>
+        <artifactId>jul-to-slf4j</artifactId>
+        <version>${slf4j.version}</version>
+      </dependency>
+      <dependency>
         <groupId>ch.qos.logback</groupId>
         <artifactId>logback-classic</artifactId>
         <version>${logback.version}</version>
@@ -400,6 +406,11 @@
         <groupId>com.networknt</groupId>
         <artifactId>json-schema-validator</artifactId>
         <version>${networknt.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.mozilla</groupId>
+        <artifactId>rhino</artifactId>
+        <version>${rhino.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

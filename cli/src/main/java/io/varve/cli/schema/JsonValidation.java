@@ -19,8 +19,6 @@ import com.networknt.schema.format.Format;
 import com.networknt.schema.format.TimeFormat;
 import com.networknt.schema.keyword.AnnotationKeyword;
 import com.networknt.schema.path.PathType;
-import com.networknt.schema.regex.JDKRegularExpressionFactory;
-import com.networknt.schema.regex.RegularExpression;
 import com.networknt.schema.resource.InputStreamSource;
 import com.networknt.schema.resource.SchemaLoader;
 import io.varve.cli.CommandFailure;
@@ -31,18 +29,13 @@ import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Validates values against a registered JSON Schema, which a node never evaluates (R10). Confined to one thread. */
 final class JsonValidation {
     private static final String META_SCHEMA = "https?://json-schema\\.org/draft[-/][\\w/-]+";
     private static final int MAX_PROBLEMS = 3;
-    private static final int PATTERN_STACK_BYTES = 128 << 20;
 
     private final ObjectMapper json = new ObjectMapper()
             .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
@@ -53,7 +46,7 @@ final class JsonValidation {
         var config = SchemaRegistryConfig.builder()
                 .locale(Locale.ENGLISH)
                 .pathType(PathType.JSON_PATH)
-                .regularExpressionFactory(JsonValidation::pattern)
+                .regularExpressionFactory(new SchemaPatterns())
                 .formatAssertionsEnabled(true)
                 .strict("duration", false) // pydantic writes signs and fractions of a second.
                 .build();
@@ -108,27 +101,6 @@ final class JsonValidation {
                 .build();
     }
 
-    /** A pattern that is not one of ECMA-262, such as one with {@code (?i)}, is read as Java's. */
-    private static RegularExpression pattern(String source) {
-        try {
-            Pattern pattern = EcmaPattern.compile(source);
-            return value -> find(pattern, value);
-        } catch (IllegalArgumentException notEcma) {
-            return JDKRegularExpressionFactory.getInstance().getRegularExpression(source);
-        }
-    }
-
-    /** Java recurses for each repetition of a group, so a few thousand characters can exhaust an ordinary stack. */
-    private static boolean find(Pattern pattern, String value) {
-        try {
-            return pattern.matcher(value).find();
-        } catch (StackOverflowError e) {
-            Executor deep = task -> new Thread(null, task, "pattern", PATTERN_STACK_BYTES).start();
-            return CompletableFuture.supplyAsync(pattern.matcher(value)::find, deep)
-                    .join();
-        }
-    }
-
     private record OptionalZone(Format zoned) implements Format {
         @Override
         public String getName() {
@@ -153,7 +125,7 @@ final class JsonValidation {
                     .limit(MAX_PROBLEMS)
                     .map(error -> error.getInstanceLocation() + ": " + error.getMessage())
                     .collect(Collectors.joining("; "));
-        } catch (SchemaException | JsonProcessingException | CompletionException | StackOverflowError e) {
+        } catch (SchemaException | JsonProcessingException | StackOverflowError e) {
             return "it cannot be validated: " + cause(e);
         }
     }

@@ -12,6 +12,7 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -104,7 +105,6 @@ class JsonValidationTest {
             {'pattern':'^[^[]+$'} | 'a' | '['
             {'patternProperties':{'^[^]$':false}} | {'ab':1} | {'a':1}
             {'format':'regex'} | '[^]' | '('
-            {'pattern':'(?i)^a$'} | 'A' | 'b'
             """)
     void shouldAcceptOneValueAndRefuseTheOther(String schema, String valid, String invalid) {
         JsonValidation validation =
@@ -118,6 +118,23 @@ class JsonValidationTest {
     void shouldMatchAGroupThatRepeatsOften() {
         assertThat(of(schema("{'pattern':'^(a|bc)*$'}")).problems('"' + "abc".repeat(10_000) + '"'))
                 .isEmpty();
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldGiveUpOnAPatternThatBacktracksWithoutEndAndStillValidateTheNextValue() {
+        JsonValidation validation = of(schema("{'pattern':'^(a+)+$'}"));
+
+        assertThat(validation.problems('"' + "a".repeat(100) + "!\""))
+                .contains("the pattern ^(a+)+$ needs more than 200 million steps for a string of 101 characters");
+        assertThat(validation.problems("\"aaa\"")).isEmpty();
+    }
+
+    @Test
+    void shouldNameAPatternOfAnotherSyntax() {
+        assertThatThrownBy(() -> of(schema("{'pattern':'(?i)^a$'}")))
+                .hasMessageContaining(
+                        "cannot be evaluated: the pattern (?i)^a$ is not a regular expression of ECMA-262");
     }
 
     @Test
