@@ -15,10 +15,12 @@ import io.varve.broker.security.AuditLog;
 import io.varve.node.config.LoggingConfig;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.logging.LogRecord;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
 import org.slf4j.MarkerFactory;
+import org.slf4j.bridge.SLF4JBridgeHandler;
 
 /**
  * Logs text or JSON to standard output. It is set up in code because reading an XML file costs a fifth of a second at start-up. A logback.xml on
@@ -90,7 +92,7 @@ public final class NodeLogging extends ContextAwareBase implements Configurator 
     /** Names the node in every line from now on, sets the format and the level of the node's own loggers, and takes over gRPC's lines. */
     @SuppressWarnings("unchecked") // configure() stored the encoder
     public static void apply(int nodeId, LoggingConfig logging) {
-        JdkLogBridge.install();
+        takeOverJdkLogging();
         if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
             context.putProperty(NODE_PROPERTY, Integer.toString(nodeId));
             if (logging.format() == LoggingConfig.LogFormat.JSON
@@ -99,6 +101,21 @@ public final class NodeLogging extends ContextAwareBase implements Configurator 
             }
             context.getLogger("io.varve").setLevel(Level.toLevel(logging.level().name()));
         }
+    }
+
+    /** Passes the lines of {@code java.util.logging}, which gRPC uses, to the node's log instead of standard error. */
+    static void takeOverJdkLogging() {
+        SLF4JBridgeHandler.removeHandlersForRootLogger();
+        java.util.logging.Logger.getLogger("").addHandler(new SLF4JBridgeHandler() {
+            @Override
+            public void publish(LogRecord line) {
+                // A library's severe event is no error of the node by itself.
+                if (line.getLevel().equals(java.util.logging.Level.SEVERE)) {
+                    line.setLevel(java.util.logging.Level.WARNING);
+                }
+                super.publish(line);
+            }
+        });
     }
 
     /** Silences the Raft server before it closes. It would log an error for each request that other voters still send. */
