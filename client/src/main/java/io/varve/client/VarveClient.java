@@ -3,7 +3,6 @@ package io.varve.client;
 
 import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.ClientSettings;
-import io.varve.client.internal.Libraries;
 import io.varve.client.internal.NodeAddress;
 import io.varve.client.internal.admin.GrpcAdmin;
 import io.varve.client.internal.admin.GrpcSchemaRegistry;
@@ -196,13 +195,10 @@ public final class VarveClient implements AutoCloseable {
         /**
          * Creates the client. This method does not block or contact the cluster.
          *
-         * @throws io.varve.client.errors.UnsupportedVersionException if gRPC, Netty or protobuf on the class path is
-         *     missing or too old
          * @throws IllegalArgumentException if there is no bootstrap address, the request timeout is out of range, or
          *     credentials would be sent to another machine without TLS
          */
         public VarveClient build() {
-            Libraries.check();
             if (credentials != null && tls == null && !bootstrap.stream().allMatch(NodeAddress::isThisMachine)) {
                 throw new IllegalArgumentException(
                         "credentials require TLS, because an unencrypted session could be hijacked: set tls(...) and"

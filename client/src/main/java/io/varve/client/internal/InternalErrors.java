@@ -24,8 +24,8 @@ public final class InternalErrors {
                 what + " failed: " + root,
                 linkage == null
                         ? "see the client's log"
-                        : "a library on the class path is missing, or older than the client requires; found "
-                                + Libraries.found(),
+                        : "a library on the class path is missing, or older than the client requires; use varve-client-shaded, or"
+                                + " import grpc-bom, netty-bom and protobuf-bom in the versions that the client depends on",
                 false,
                 outcome,
                 Map.of(),

@@ -3,6 +3,9 @@ package io.varve.client.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
+import io.varve.transport.LoopbackHost;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -16,6 +19,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import javax.net.ssl.SSLException;
 
 /**
@@ -44,8 +48,7 @@ public record TokenEndpoint(URI url, String scope, String audience) {
             throw new IllegalArgumentException("the token URL \"" + url
                     + "\" is not an HTTPS URL: use the provider's token_endpoint, such as https://login.example/token");
         }
-        String host = url.getHost().toLowerCase(Locale.ROOT);
-        if (scheme.equals("http") && !host.matches("localhost|\\[::1]|127([.]\\d{1,3}){3}")) {
+        if (scheme.equals("http") && !LoopbackHost.is(url.getHost().toLowerCase(Locale.ROOT))) {
             throw new IllegalArgumentException("the token URL " + url
                     + " would send the client secret unencrypted: use https, which only a loopback address may omit");
         }
@@ -97,7 +100,7 @@ public record TokenEndpoint(URI url, String scope, String audience) {
             int status = http.getResponseCode();
             try (InputStream body = status < 400 ? http.getInputStream() : http.getErrorStream()) {
                 String json = body == null ? "" : new String(body.readNBytes(MAX_RESPONSE_BYTES), UTF_8);
-                return token(status, JsonFields.of(json));
+                return token(status, fields(json));
             }
         } catch (UnknownHostException e) {
             throw new Failure("the host " + url.getHost() + " is unknown", true);
@@ -154,8 +157,20 @@ public record TokenEndpoint(URI url, String scope, String audience) {
         try {
             return parts.length < 2
                     ? Map.of()
-                    : JsonFields.of(new String(Base64.getUrlDecoder().decode(parts[1]), UTF_8));
+                    : fields(new String(Base64.getUrlDecoder().decode(parts[1]), UTF_8));
         } catch (IllegalArgumentException e) {
+            return Map.of();
+        }
+    }
+
+    /** Returns the top-level strings and numbers, or an empty map if the text is not a JSON object, such as a proxy's error page. */
+    private static Map<String, String> fields(String json) {
+        try {
+            return JsonParser.parseString(json).getAsJsonObject().entrySet().stream()
+                    .filter(field -> field.getValue().isJsonPrimitive())
+                    .collect(Collectors.toMap(
+                            Map.Entry::getKey, field -> field.getValue().getAsString()));
+        } catch (JsonParseException | IllegalStateException e) {
             return Map.of();
         }
     }
