@@ -1,10 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.group;
 
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.dataformat.csv.CsvFactory;
+import com.fasterxml.jackson.dataformat.csv.CsvParser;
+import com.fasterxml.jackson.dataformat.csv.CsvSchema;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.InputFile;
 import io.varve.client.TopicPartition;
 import io.varve.proto.v1.OffsetReset;
+import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.charset.Charset;
 import java.nio.file.Path;
@@ -29,8 +35,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class OffsetsFile {
     private static final String FORM = "write one line TOPIC,PARTITION,OFFSET per partition, such as orders,0,1500";
-    private static final String BLANKS = " ";
-    private static final List<String> SEPARATORS = List.of("\t", ";", ",", "|", BLANKS);
+    private static final char BLANKS = ' ';
+    private static final List<Character> SEPARATORS = List.of('\t', ';', ',', '|', BLANKS);
+    private static final CsvFactory CSV = new CsvFactory().enable(CsvParser.Feature.TRIM_SPACES);
     private static final Pattern SEP = Pattern.compile("(?i)\"?sep=(.)[\",;\\s]*");
     private static final Pattern NUMERIC = Pattern.compile("[-+\u2212]?\\p{Nd}[\\p{Nd} ,.'_]*([eE][-+]?\\d+)?");
     private static final Pattern WHOLE = Pattern.compile("\\+?(\\p{Nd}+)([.,]00?)?");
@@ -45,9 +52,9 @@ final class OffsetsFile {
     /** The lines above a table without a header that have the cells of a row but no number, by line number. */
     private final Map<Integer, List<String>> titles = new LinkedHashMap<>();
 
-    private List<String> separators = SEPARATORS;
+    private List<Character> separators = SEPARATORS;
     private @Nullable OffsetColumns header;
-    private String headerSeparator = "";
+    private char headerSeparator;
     /** The parse error of a line above the table. It is discarded if a header follows, because the line was then a title. */
     private @Nullable CommandFailure deferredFailure;
 
@@ -95,7 +102,7 @@ final class OffsetsFile {
         lineNumber++;
         Matcher sep = SEP.matcher(line);
         if (sep.matches()) {
-            separators = List.of(sep.group(1));
+            separators = List.of(sep.group(1).charAt(0));
             return;
         }
         if (line.matches("[-=+:,;|\"\\s]*")) {
@@ -132,9 +139,9 @@ final class OffsetsFile {
     }
 
     private boolean takeHeader(String line, boolean comment) {
-        for (String separator : separators) {
+        for (char separator : separators) {
             List<String> cells = cells(comment ? line.replaceFirst("#", "") : line, separator);
-            Optional<OffsetColumns> found = OffsetColumns.ofHeader(cells, separator.equals(BLANKS));
+            Optional<OffsetColumns> found = OffsetColumns.ofHeader(cells, separator == BLANKS);
             if (found.isPresent()) {
                 header = found.get();
                 headerSeparator = separator;
@@ -150,11 +157,14 @@ final class OffsetsFile {
         if (cells.size()
                 <= Math.max(
                         Math.max(columns.group(), columns.topic()), Math.max(columns.partition(), columns.offset()))) {
-            throw new IllegalArgumentException("it has %d of %d columns".formatted(cells.size(), columns.count()));
+            throw new IllegalArgumentException("it has %d of %d columns%s"
+                    .formatted(
+                            cells.size(),
+                            columns.count(),
+                            line.contains("\"") ? ", so check that each pair of quotes encloses one cell" : ""));
         }
         if (header != null
-                && (cells.size() > columns.count()
-                        || (headerSeparator.equals(BLANKS) && cells.size() < columns.count()))) {
+                && (cells.size() > columns.count() || (headerSeparator == BLANKS && cells.size() < columns.count()))) {
             throw new IllegalArgumentException(
                     "it has %d columns, and the header has %d".formatted(cells.size(), columns.count()));
         }
@@ -179,22 +189,18 @@ final class OffsetsFile {
         }
     }
 
+    /** Without a wide header, the first separator that yields a whole row counts, or else the one that yields the most cells. */
     private List<String> rowCells(String line) {
         if (header != null && header.count() > OffsetColumns.PLAIN.count()) {
             return cells(line, headerSeparator);
-        }
-        // Three cells are unambiguous whatever separates them.
-        List<String> mixed = List.of(line.replace("\"", "").strip().split("\\s*[,;\\t]\\s*|\\s+", 0));
-        if (mixed.size() == OffsetColumns.PLAIN.count()) {
-            return mixed;
         }
         return separators.stream()
                 .map(separator -> cells(line, separator).stream()
                         .dropWhile(String::isEmpty)
                         .toList())
-                .filter(cells -> cells.size() >= OffsetColumns.PLAIN.count())
-                .findFirst()
-                .orElse(mixed);
+                .reduce((first, next) ->
+                        first.size() >= OffsetColumns.PLAIN.count() || first.size() >= next.size() ? first : next)
+                .orElseThrow();
     }
 
     private static OffsetColumns columnsWithoutHeader(List<String> cells) {
@@ -213,21 +219,21 @@ final class OffsetsFile {
         return OffsetColumns.PLAIN;
     }
 
-    /** Splits at separators outside quotes, and drops empty cells at the end. */
-    private static List<String> cells(String line, String separator) {
-        String outsideQuotes = "(?=(?:[^\"]*+\"[^\"]*+\")*+[^\"]*+$)";
-        String[] parts = separator.equals(BLANKS)
-                ? line.strip().split("\\s+" + outsideQuotes, 0)
-                : line.split(Pattern.quote(separator) + outsideQuotes, 0);
+    /** Drops empty cells at the end. A line whose quotes do not fit this separator has no cells. */
+    private static List<String> cells(String line, char separator) {
         List<String> cells = new ArrayList<>();
-        for (String part : parts) {
-            cells.add(part.strip()
-                    .replaceFirst("^\"(.*)\"$", "$1")
-                    .replace("\"\"", "\"")
-                    .strip());
+        try (JsonParser parser =
+                CSV.createParser(separator == BLANKS ? line.strip().replaceAll("\\s+", " ") : line)) {
+            parser.setSchema(CsvSchema.emptySchema().withColumnSeparator(separator));
+            parser.nextToken(); // The beginning of the row.
+            while (parser.nextToken() == JsonToken.VALUE_STRING) {
+                cells.add(parser.getText().strip());
+            }
+        } catch (IOException e) {
+            return List.of();
         }
-        while (!cells.isEmpty() && cells.get(cells.size() - 1).isEmpty()) {
-            cells.remove(cells.size() - 1);
+        while (!cells.isEmpty() && cells.getLast().isEmpty()) {
+            cells.removeLast();
         }
         return cells;
     }

@@ -37,7 +37,8 @@ class OffsetsFileTest {
             strings = {
                 "orders,0,1500\norders,1,7",
                 "orders 0  1500\r\n\r\n\"orders\";\t1;\"7\";\r\n",
-                "\"orders,0,1500\"\norders, 1 +7",
+                "orders, 0, 1500\n\"orders\"  \"1\" +7",
+                "\"Saved\" by Ann\nTOPIC\tPartition\tOFFSET\tnote\n\t\t\t\norders\t0\t1500\t5\" disk\norders\t1\t7",
                 "Thema;Teil;Stand\norders;0;1500\norders;1;7",
                 "name,part,offset\norders,0,1500\norders,1,7",
                 "topic,partition,log-end-offset\norders,0,1500\norders,1,7",
@@ -84,6 +85,8 @@ class OffsetsFileTest {
             Topic offsets export/orders,0,5              | 1 | a title or a header
             orders,0,5/orders,O,5,checked                | 2 | the partition 'O'
             orders,O,five/orders,1,5                     | 1 | are not numbers
+            "orders,0,5"                                 | 1 | each pair of quotes encloses one cell
+            orders,0,5/orders,"1,5                       | 2 | each pair of quotes encloses one cell
             orders,0,5/Total,,5                          | 2 | the partition ''
             orders,0,5/orders,one,five                   | 2 | the partition 'one'
             """)
