@@ -35,10 +35,12 @@ import io.varve.metadata.image.CommandResult.PartitionResult;
 import io.varve.metadata.image.CommandResult.ProducerIds;
 import io.varve.metadata.image.CommandResult.TopicResult;
 import io.varve.metadata.image.FeatureRange;
+import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MqttRoute;
 import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.image.RequestId;
+import io.varve.metadata.machine.Baseline;
 import io.varve.metadata.machine.EntityConfigCommands;
 import io.varve.metadata.machine.FeatureLevels;
 import io.varve.metadata.topic.TieringConfigs;
@@ -340,6 +342,22 @@ public final class Controller {
 
     public CompletableFuture<Void> raiseFeatureLevel(int level) {
         return execute(once(new RaiseFeatureLevel(level))).thenApply(r -> null);
+    }
+
+    /**
+     * Makes one attempt to raise the cluster to the baseline. It fails with what stands in the way, and sends nothing in that case.
+     *
+     * @param voters the node ids of the voters as this node knows them; the controller checks with its own
+     */
+    public CompletableFuture<Void> raiseToBaseline(Collection<Integer> voters) {
+        MetadataImage now = image.get();
+        CommandBody raise = Baseline.command(now, voters);
+        Optional<MetadataError> refusal = raise instanceof CommandBody.RaiseToBaseline skipping
+                ? Baseline.refusal(now, voters, skipping)
+                : Optional.empty();
+        return refusal.isPresent()
+                ? CompletableFuture.failedFuture(new MetadataRejection(refusal.get(), Outcome.OUTCOME_NOT_APPLIED))
+                : execute(MetadataCommand.unfenced(raise)).thenApply(r -> null);
     }
 
     private long seed() {

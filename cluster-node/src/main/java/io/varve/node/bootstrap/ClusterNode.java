@@ -111,7 +111,8 @@ public final class ClusterNode implements AutoCloseable {
         var services = new ServicesStep(partitions, features, changes, disk, loaded.settings());
         this.listeners = new ListenersStep(base, addresses, services, calls, openFiles.clients());
         List<NodeStep> sequence = new ArrayList<>(List.of(certificate, http, addresses, threads, data, peers));
-        sequence.addAll(List.of(new StatusStep(base, push, health), quorum, metadata, controller, registration, push));
+        sequence.addAll(List.of(new StatusStep(base, push, health), quorum, metadata, controller, registration));
+        sequence.addAll(List.of(new BaselineStep(base, () -> stopWanted, this::starting), push));
         sequence.add(new ClockStep(base, health));
         sequence.addAll(features.all);
         var latency = new LatencyStep(base, push, tasks, health);
@@ -119,8 +120,11 @@ public final class ClusterNode implements AutoCloseable {
         sequence.addAll(List.of(partitions, upkeep, scrub, latency, progress));
         sequence.addAll(List.of(access, services, listeners));
         sequence.add(new ConsoleStep(config, http, services, access, calls));
-        this.steps = new StepSequence(
-                sequence, step -> health.report(COMPONENT, "STARTING", "the node is starting: " + step));
+        this.steps = new StepSequence(sequence, this::starting);
+    }
+
+    private void starting(String step) {
+        health.report(COMPONENT, "STARTING", "the node is starting: " + step);
     }
 
     private DiskWatch diskWatch(ThreadsStep threads) {

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.metadata.ApplyReply;
 import io.varve.metadata.LeaderInfo;
+import io.varve.metadata.MetadataQuorum;
+import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.runtime.TaskWatch;
 import io.varve.node.command.InitialVoterSpec;
 import io.varve.node.command.NodeFormat;
@@ -32,14 +35,14 @@ final class VoterNode implements AutoCloseable {
     final List<Throwable> fatal = new CopyOnWriteArrayList<>();
     volatile boolean stopWanted;
     final CertificateStep certificate;
+    private final DataDirectoryStep data;
     private final QuorumStep quorum;
     private final StepSequence steps;
 
     VoterNode(NodeConfig config) {
         var addresses = new AddressesStep(config);
         var threads = new ThreadsStep(config, TaskWatch.NONE);
-        var data =
-                new DataDirectoryStep(config, new RealFiles(), nanos -> {}, new ThreadWatch(), InstantSource.system());
+        data = new DataDirectoryStep(config, new RealFiles(), nanos -> {}, new ThreadWatch(), InstantSource.system());
         certificate = new CertificateStep(config, new NodeHealth(), TaskWatch.NONE);
         var peers = new PeerListenerStep(
                 config, addresses, threads, certificate, new OpenFiles(DescriptorShares.ofThisProcess()));
@@ -69,6 +72,26 @@ final class VoterNode implements AutoCloseable {
 
     LeaderInfo leader() {
         return quorum.voter().orElseThrow().leader();
+    }
+
+    UUID directoryId() {
+        return data.directory().identity().directoryId();
+    }
+
+    void storeEpoch(long brokerEpoch) throws IOException {
+        data.epochs().store(brokerEpoch);
+    }
+
+    CompletableFuture<ApplyReply> submit(MetadataCommand command) {
+        return quorum.voter().orElseThrow().submit(command);
+    }
+
+    /** Begins the transfer, which fails unless this voter leads. */
+    void passLeadershipTo(int nodeId) {
+        MetadataQuorum own = quorum.voter().orElseThrow();
+        own.voters().on(nodeId).ifPresent(voter -> {
+            var unused = own.handOver(voter.name());
+        });
     }
 
     @Override

@@ -280,6 +280,9 @@ public sealed interface CommandBody {
     /** Raises the cluster's feature level, which every registered node must support. */
     record RaiseFeatureLevel(int level) implements CommandBody {}
 
+    /** Raises the cluster's feature level without the fenced nodes that do not support it, and ends their epochs. */
+    record RaiseToBaseline(int level) implements CommandBody {}
+
     /** Starts, changes or cancels reassignments (P43), or changes pins (P59). */
     record AlterReassignments(List<PartitionToMove> partitions) implements CommandBody {
         public AlterReassignments {

@@ -7,6 +7,7 @@ import io.varve.metadata.command.CommandBody.BeginShutdown;
 import io.varve.metadata.command.CommandBody.FenceBrokers;
 import io.varve.metadata.command.CommandBody.NoOp;
 import io.varve.metadata.command.CommandBody.RaiseFeatureLevel;
+import io.varve.metadata.command.CommandBody.RaiseToBaseline;
 import io.varve.metadata.command.CommandBody.RegisterBroker;
 import io.varve.metadata.command.CommandBody.ReportDamage;
 import io.varve.metadata.command.CommandBody.ReportFreshStart;
@@ -192,6 +193,15 @@ public final class NodePayloads {
                     .setLevel(c.level())
                     .build(),
             payload -> new RaiseFeatureLevel(io.varve.proto.metadata.v1.RaiseFeatureLevel.parseFrom(payload)
+                    .getLevel()));
+
+    public static final BodyCodec<RaiseToBaseline> RAISE_TO_BASELINE = new BodyCodec<>(
+            CommandType.COMMAND_TYPE_RAISE_TO_BASELINE,
+            RaiseToBaseline.class,
+            c -> io.varve.proto.metadata.v1.RaiseToBaseline.newBuilder()
+                    .setLevel(c.level())
+                    .build(),
+            payload -> new RaiseToBaseline(io.varve.proto.metadata.v1.RaiseToBaseline.parseFrom(payload)
                     .getLevel()));
 
     public static final BodyCodec<NoOp> NO_OP = new BodyCodec<>(

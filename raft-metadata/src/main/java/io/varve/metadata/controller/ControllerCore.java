@@ -14,6 +14,7 @@ import io.varve.metadata.command.CommandBody.ElectionType;
 import io.varve.metadata.command.CommandBody.FenceBrokers;
 import io.varve.metadata.command.CommandBody.PartitionToElect;
 import io.varve.metadata.command.CommandBody.RaiseFeatureLevel;
+import io.varve.metadata.command.CommandBody.RaiseToBaseline;
 import io.varve.metadata.command.CommandBody.RegisterBroker;
 import io.varve.metadata.command.CommandBody.ReportDamage;
 import io.varve.metadata.command.CommandBody.SetBrokerDuty;
@@ -28,6 +29,7 @@ import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.image.RequestId;
+import io.varve.metadata.machine.Baseline;
 import io.varve.metadata.machine.FeatureLevels;
 import io.varve.metadata.machine.Generations;
 import io.varve.metadata.progress.Findings;
@@ -246,6 +248,9 @@ public final class ControllerCore {
 
     private Optional<MetadataError> tooNew(CommandBody body) {
         var now = image.get();
+        if (body instanceof RaiseToBaseline raise) {
+            return Baseline.refusal(now, port.voters(), raise);
+        }
         var refusal = FeatureLevels.refusal(now, body).or(() -> Generations.refusal(now, body));
         if (refusal.isPresent() || !(body instanceof RaiseFeatureLevel)) {
             return refusal;

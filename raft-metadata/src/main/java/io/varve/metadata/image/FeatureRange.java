@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.image;
 
-/** The feature levels that a node's release supports, both ends inclusive. <i>Immutable.</i> */
+/**
+ * The feature levels that a node's release supports, both ends inclusive. <i>Immutable.</i>
+ *
+ * <p>The levels up to {@link #BASELINE} matter only in this module, which replays old logs and may lead old voters.
+ */
 public record FeatureRange(int min, int max) {
 
     /** From this level on, nodes coordinate consumer groups, and the topic that stores the groups can be created. */
@@ -100,7 +104,13 @@ public record FeatureRange(int min, int max) {
     /** From this level on, nodes use the commands, configs and peer messages of the defaults that keep data, which 0.6.0 does not know. */
     public static final int SAFE_DEFAULTS = 15;
 
-    /** The levels that this release supports. */
+    /** A node whose software supports this level knows the command {@code RaiseToBaseline}, whatever the cluster's level is. */
+    public static final int SKIPPING_RAISE = 15;
+
+    /** The lowest level at which a node of this release serves, which is the highest level of the previous release. */
+    public static final int BASELINE = 14;
+
+    /** The levels at which this release can register. They begin below the baseline, because a node must register before it can raise the level. */
     public static final FeatureRange SUPPORTED = new FeatureRange(1, SAFE_DEFAULTS);
 
     public boolean contains(int level) {

@@ -71,6 +71,8 @@ public final class CommandTable {
             row(NodePayloads.UNREGISTER_BROKER, level(MOVES), anyNode(), DutyCommands::unregister),
             // FeatureLevels.refusal checks the new level against the registered nodes.
             row(NodePayloads.RAISE_FEATURE_LEVEL, anyLevel(), anyNode(), FeatureLevels::raise),
+            // The only command that runs below the level that introduced it. Baseline says when that is safe.
+            row(NodePayloads.RAISE_TO_BASELINE, anyLevel(), anyNode(), Baseline::raise),
             // MetadataMachine answers this command itself, because a different checksum must stop the voter.
             row(NodePayloads.NO_OP, anyLevel(), anyNode(), (draft, c) -> new CommandResult.Done()),
             // Topics and configs

@@ -177,12 +177,19 @@ public final class FeatureLevels {
                 : Optional.empty();
     }
 
+    static Optional<MetadataError> notHigher(MetadataImage image, int level) {
+        if (level > image.featureLevel()) {
+            return Optional.empty();
+        }
+        return refuse(
+                "the cluster is already at feature level " + image.featureLevel() + " and cannot change to level "
+                        + level,
+                "choose a higher level; a feature level cannot be lowered");
+    }
+
     private static Optional<MetadataError> refusal(MetadataImage image, int level) {
         if (level <= image.featureLevel()) {
-            return refuse(
-                    "the cluster is already at feature level " + image.featureLevel() + " and cannot change to level "
-                            + level,
-                    "choose a higher level; a feature level cannot be lowered");
+            return notHigher(image, level);
         }
         if (image.brokers().isEmpty()) {
             return refuse(
@@ -210,7 +217,7 @@ public final class FeatureLevels {
                         .orElse(0);
     }
 
-    private static Optional<MetadataError> refuse(String message, String hint) {
+    static Optional<MetadataError> refuse(String message, String hint) {
         return Optional.of(MetadataError.of(ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION, message, hint));
     }
 }

@@ -36,7 +36,7 @@ public final class Generations {
     /** How far terms, leader epochs and partition epochs jump. They have 31 bits in Kafka's protocol, which allows 2,000 recoveries. */
     private static final int EPOCH_STEP = 1_000_000;
 
-    private static final UUID NO_PROCESS = new UUID(0, 0);
+    static final UUID NO_PROCESS = new UUID(0, 0);
 
     private Generations() {}
 

@@ -106,7 +106,8 @@ class CommandTableTest {
                 new CommandBody.AbandonRange(new AbandonedRange(
                         TOPIC, 1, 10, 20, 2, List.of(new AbandonedRange.Marker(7, (short) 3, true, -1)))),
                 new CommandBody.MarkQueueTopics(List.of(TOPIC)),
-                move(MoveKind.THROTTLE));
+                move(MoveKind.THROTTLE),
+                new CommandBody.RaiseToBaseline(14));
     }
 
     @Test
