@@ -63,8 +63,7 @@ public final class AutoTopicCreator {
                 continue;
             }
             boolean isOffsetsTopic = name.equals(GroupCoordinator.TOPIC);
-            if (!isOffsetsTopic
-                    && TopicNames.problemAt(image.featureLevel(), name).isPresent()) {
+            if (!isOffsetsTopic && TopicNames.isReserved(name)) {
                 outcomes.put(name, CompletableFuture.completedFuture(ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION));
             } else if (!caller.may(Operation.OPERATION_CREATE, Resource.RESOURCE_TOPIC, name)) {
                 outcomes.put(

@@ -6,7 +6,6 @@ import io.varve.metadata.command.CommandBody.AlterEntityConfigs;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.ClusterConfigs;
 import io.varve.metadata.image.EntityType;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.v1.Error;
@@ -21,24 +20,20 @@ import java.util.TreeMap;
  * would refuse. <i>Immutable.</i>
  */
 public record BatchLimit(int nodeId, int bytes) {
-    /** The lowest default, and the only one below {@link FeatureRange#LARGE_BATCHES}. A node that has published no limit has this one. */
+    /** The lowest default. A node that has published no limit has this one. */
     public static final int BASE_BYTES = 8 << 20;
 
     /** It is stored among a node's overrides of cluster configs, whose readers ignore it because it is not in their catalog. */
     private static final String KEY = "published.max.batch.bytes";
 
     /** Returns the limit for the partitions that this node leads. */
-    public static BatchLimit own(MetadataImage image, NodeProfile self) {
-        boolean isRaised = image.featureLevel() >= FeatureRange.LARGE_BATCHES;
-        return new BatchLimit(self.id(), isRaised ? self.maxBatchBytes() : self.baseBatchBytes());
+    public static BatchLimit own(NodeProfile self) {
+        return new BatchLimit(self.id(), self.maxBatchBytes());
     }
 
-    /** Returns the limit for topics: that of the smallest node, even if it is down, or this node's own below the feature level. */
+    /** Returns the limit for topics: that of the smallest node, even if it is down. */
     public static BatchLimit smallest(MetadataImage image, NodeProfile self) {
-        BatchLimit smallest = own(image, self);
-        if (image.featureLevel() < FeatureRange.LARGE_BATCHES) {
-            return smallest;
-        }
+        BatchLimit smallest = own(self);
         for (BrokerImage node : image.brokers().values()) {
             // A node that is starting for the first time may not have published its limit yet.
             boolean counts = node.id() != self.id() && node.liveness().lastUnfencedEpoch() > 0;
@@ -57,12 +52,9 @@ public record BatchLimit(int nodeId, int bytes) {
         return value == null ? BASE_BYTES : Integer.parseInt(value);
     }
 
-    /**
-     * Returns the command that publishes this limit, unless the image has it. Older releases store and ignore it, so it need not wait for {@link
-     * FeatureRange#LARGE_BATCHES}, and all limits are known as soon as that level is raised.
-     */
+    /** Returns the command that publishes this limit, unless the image has it. */
     public Optional<AlterEntityConfigs> publication(MetadataImage image) {
-        if (image.featureLevel() < FeatureRange.ENTITY_CONFIGS || publishedBytes(image, nodeId) == bytes) {
+        if (publishedBytes(image, nodeId) == bytes) {
             return Optional.empty();
         }
         var change = new TreeMap<>(Map.of(KEY, Optional.of(Integer.toString(bytes))));
@@ -95,7 +87,7 @@ public record BatchLimit(int nodeId, int bytes) {
         return Optional.of(Refusals.of(
                 ErrorReason.ERROR_REASON_INVALID_CONFIG,
                 "topic " + topic + ": " + limit.exceededBy(TopicConfigCatalog.MAX_MESSAGE_BYTES, wanted),
-                hint(image, Long.parseLong(wanted)),
+                hint(Long.parseLong(wanted)),
                 Map.of("topic", topic, "limit", Integer.toString(limit.bytes))));
     }
 
@@ -103,10 +95,7 @@ public record BatchLimit(int nodeId, int bytes) {
         return "%s = %s exceeds node %d's limit of %s per batch".formatted(config, value, nodeId, Sizes.exact(bytes));
     }
 
-    static String hint(MetadataImage image, long wantedBytes) {
-        return image.featureLevel() < FeatureRange.LARGE_BATCHES
-                ? "raise max.batch.bytes on all nodes first, or run varve cluster upgrade, after which its default"
-                        + " follows their memory"
-                : "on each node with a lower limit, " + remedy(wantedBytes);
+    static String hint(long wantedBytes) {
+        return "on each node with a lower limit, " + remedy(wantedBytes);
     }
 }

@@ -9,9 +9,7 @@ import io.varve.metadata.image.ClusterConfigCatalog;
 import io.varve.metadata.image.ClusterConfigKey;
 import io.varve.metadata.image.ClusterConfigs;
 import io.varve.metadata.image.EntityType;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
-import io.varve.metadata.machine.FeatureLevels;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.NearestName;
 import io.varve.proto.v1.AlterClusterConfigsRequest;
@@ -50,14 +48,8 @@ record ClusterConfigChanges(AdminContext context, AuditLog audit) {
         var response = AlterClusterConfigsResponse.newBuilder()
                 .addAllConfigs(ClusterConfigDescriptions.changed(ClusterConfigs.of(image), node, changes))
                 .build();
-        // Below the feature level nothing is set. Kafka's reassignment tool clears the throttles all the same.
-        if (request.getSetCount() == 0 && image.featureLevel() < FeatureRange.ENTITY_CONFIGS) {
-            return CompletableFuture.completedFuture(response);
-        }
         var command = new AlterEntityConfigs(EntityType.CLUSTER, ClusterConfigs.entityName(node), false, changes);
-        FeatureLevels.refusal(image, command).ifPresent(refusal -> {
-            throw new BrokerException(AdminErrors.of(refusal));
-        });
+
         if (request.getValidateOnly()) {
             return context.controllerFor(caller).dryRun(command).thenApply(valid -> response);
         }
@@ -127,15 +119,6 @@ record ClusterConfigChanges(AdminContext context, AuditLog audit) {
 
     /** Refuses a default with which no topic could be created. */
     private Optional<String> beyondCluster(MetadataImage image, String name, String value) {
-        int level = switch (name) {
-            case ClusterConfigCatalog.BACKUP, ClusterConfigCatalog.TIERED_BY_DEFAULT -> FeatureRange.CLUSTER_COPIES;
-            case ClusterConfigCatalog.DELETE_TOPIC_ENABLE -> FeatureRange.DELETION_SWITCH;
-            default -> 0;
-        };
-        if (image.featureLevel() < level) {
-            return Optional.of("%s needs feature level %d, but the cluster is at level %d: finish the upgrade first"
-                    .formatted(name, level, image.featureLevel()));
-        }
         int nodes = image.brokers().size();
         if (name.equals(ClusterConfigCatalog.REPLICATION_FACTOR) && Long.parseLong(value) > nodes) {
             return Optional.of(
@@ -144,7 +127,7 @@ record ClusterConfigChanges(AdminContext context, AuditLog audit) {
         BatchLimit limit = BatchLimit.smallest(image, context.node());
         if (name.equals(ClusterConfigCatalog.TOPIC_DEFAULT + TopicConfigCatalog.MAX_MESSAGE_BYTES)
                 && Long.parseLong(value) > limit.bytes()) {
-            return Optional.of(limit.exceededBy(name, value) + ": " + BatchLimit.hint(image, Long.parseLong(value)));
+            return Optional.of(limit.exceededBy(name, value) + ": " + BatchLimit.hint(Long.parseLong(value)));
         }
         return Optional.empty();
     }

@@ -8,7 +8,6 @@ import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandBody.ElectLeaders;
 import io.varve.metadata.command.CommandBody.PartitionToElect;
 import io.varve.metadata.image.BrokerImage;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.v1.ElectLeadersRequest;
@@ -59,17 +58,18 @@ final class Elections {
         }
         var type = transfer ? CommandBody.ElectionType.TRANSFER : CommandBody.ElectionType.PREFERRED;
         // An operator who names a leader wants it to stay the leader.
-        boolean stays = transfer && image.featureLevel() >= FeatureRange.MOVES;
-        return controller.electLeaders(new ElectLeaders(type, elections, stays)).thenApply(results -> {
-            for (int i = 0; i < pending.size(); i++) {
-                ElectionResult.Builder result = pending.get(i);
-                results.get(i)
-                        .state()
-                        .ifPresent(now -> result.setLeader(now.leader()).setLeaderEpoch(now.leaderEpoch()));
-                results.get(i).error().map(AdminErrors::of).ifPresent(result::setError);
-            }
-            return response.build();
-        });
+        return controller
+                .electLeaders(new ElectLeaders(type, elections, transfer))
+                .thenApply(results -> {
+                    for (int i = 0; i < pending.size(); i++) {
+                        ElectionResult.Builder result = pending.get(i);
+                        results.get(i)
+                                .state()
+                                .ifPresent(now -> result.setLeader(now.leader()).setLeaderEpoch(now.leaderEpoch()));
+                        results.get(i).error().map(AdminErrors::of).ifPresent(result::setError);
+                    }
+                    return response.build();
+                });
     }
 
     private static PartitionToElect election(MetadataImage image, PartitionElection one, boolean transfer) {

@@ -115,8 +115,7 @@ public final class GroupConfigAdmin {
     private CompletableFuture<GroupConfig> apply(Caller caller, AlterGroupConfigs change, boolean validateOnly) {
         MetadataImage image = context.image().get();
         String group = change.group();
-        FeatureLevels.queueRefusal(image) // Q23
-                .or(() -> levelRefusal(image, change))
+        levelRefusal(image, change)
                 .or(() -> GroupConfigCommands.refusal(image, change))
                 .ifPresent(refusal -> {
                     throw new BrokerException(AdminErrors.of(refusal));

@@ -9,7 +9,6 @@ import io.varve.metadata.command.CommandBody.PartitionToMove;
 import io.varve.metadata.image.ClusterConfigCatalog;
 import io.varve.metadata.image.ClusterConfigs;
 import io.varve.metadata.image.EntityType;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.PartitionImage.Move;
@@ -61,9 +60,7 @@ final class KafkaThrottles {
     /** Gives the reassignments in progress the rate that the configs describe now, unless theirs differs from what they described before. */
     static CompletableFuture<?> follow(AdminContext context, Caller caller, MetadataImage before) {
         MetadataImage now = context.image().get();
-        if (now.featureLevel() < FeatureRange.LIVE_THROTTLES) {
-            return CompletableFuture.completedFuture(null);
-        }
+
         var former = new KafkaThrottles(before);
         var current = new KafkaThrottles(now);
         List<PartitionToMove> changes = new ArrayList<>();
@@ -84,10 +81,8 @@ final class KafkaThrottles {
 
     /** Kafka's tool has just set the throttles through other nodes. Once this node has applied an empty change, its image has them. */
     private static CompletableFuture<Void> caughtUp(AdminContext context, Caller caller) {
-        return context.image().get().featureLevel() < FeatureRange.ENTITY_CONFIGS
-                ? CompletableFuture.completedFuture(null)
-                : context.controllerFor(caller)
-                        .alterEntityConfigs(new AlterEntityConfigs(EntityType.CLUSTER, "", false, new TreeMap<>()));
+        return context.controllerFor(caller)
+                .alterEntityConfigs(new AlterEntityConfigs(EntityType.CLUSTER, "", false, new TreeMap<>()));
     }
 
     private Map<Long, AlterReassignmentsRequest.Builder> byRate(AlterReassignmentsRequest request) {

@@ -11,11 +11,9 @@ import io.varve.broker.peer.PeerCalls;
 import io.varve.metadata.command.CommandBody.AbandonRange;
 import io.varve.metadata.image.AbandonedRange;
 import io.varve.metadata.image.AbandonedRange.Marker;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
-import io.varve.metadata.machine.FeatureLevels;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.DescribeHolesRequest;
@@ -69,16 +67,13 @@ public final class LossAcceptance {
     /** The ranges for which some replica has found no copy, by base offset. */
     private final TreeMap<Long, LostRange> candidates = new TreeMap<>();
 
-    /** @throws BrokerException if the partition does not exist, or the feature level is too low */
+    /** @throws BrokerException if the partition does not exist */
     public LossAcceptance(MetadataImage image, PeerCalls peers, AcceptLossRequest request) {
         this.peers = peers;
         this.request = request;
         this.topic = AdminErrors.requirePartition(image, request.getTopic(), request.getPartition());
         this.partition = topic.partitions().get(request.getPartition());
         this.name = topic.name() + "/" + request.getPartition();
-        FeatureLevels.below(image, FeatureRange.REPAIR).ifPresent(refusal -> {
-            throw new BrokerException(AdminErrors.of(refusal));
-        });
     }
 
     /** Previews the loss and, if the request names the range, submits the command. */

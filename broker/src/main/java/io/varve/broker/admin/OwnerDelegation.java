@@ -6,7 +6,6 @@ import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.security.AuditLog;
 import io.varve.broker.security.Authentication;
 import io.varve.broker.security.Caller;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.internal.v1.IssueOwnerTokenRequest;
 import io.varve.proto.internal.v1.IssueOwnerTokenResponse;
@@ -55,14 +54,6 @@ public final class OwnerDelegation {
     private CompletableFuture<IssueOwnerTokenResponse> tokenOf(int nodeId, Caller caller) {
         if (nodeId == peers.self()) {
             return CompletableFuture.completedFuture(authentication.issueOwnerToken());
-        }
-        int level = image.get().featureLevel();
-        if (level < FeatureRange.MEMORY_BOUNDS) {
-            throw new BrokerException(
-                    ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION,
-                    "the owner login needs feature level " + FeatureRange.MEMORY_BOUNDS + " to reach node " + nodeId
-                            + ", but the cluster is at level " + level,
-                    "authenticate as a user, or upgrade all nodes and then run varve cluster upgrade");
         }
         return peers.call(
                         nodeId,

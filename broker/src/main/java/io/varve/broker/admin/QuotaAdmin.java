@@ -11,7 +11,6 @@ import io.varve.broker.security.Caller;
 import io.varve.metadata.command.CommandBody.AlterEntityConfigs;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.machine.EntityConfigCommands;
-import io.varve.metadata.machine.FeatureLevels;
 import io.varve.proto.v1.ListQuotasRequest;
 import io.varve.proto.v1.ListQuotasResponse;
 import io.varve.proto.v1.Operation;
@@ -86,8 +85,7 @@ public final class QuotaAdmin {
             MetadataImage image = context.image().get();
             Optional<AlterEntityConfigs> configs = change.entityConfigs();
             // A change can need two commands. If this node can see that one would be refused, it submits neither.
-            var refusal = configs.flatMap(command ->
-                    FeatureLevels.refusal(image, command).or(() -> EntityConfigCommands.refusal(image, command)));
+            var refusal = configs.flatMap(command -> EntityConfigCommands.refusal(image, command));
             if (refusal.isPresent()) {
                 return CompletableFuture.failedFuture(new BrokerException(AdminErrors.of(refusal.get())));
             }

@@ -9,12 +9,10 @@ import io.varve.metadata.command.CommandBody.AlterReassignments;
 import io.varve.metadata.command.CommandBody.MoveKind;
 import io.varve.metadata.command.CommandBody.PartitionToMove;
 import io.varve.metadata.image.CommandResult.PartitionResult;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.PartitionImage.Move;
 import io.varve.metadata.image.TopicImage;
-import io.varve.metadata.machine.FeatureLevels;
 import io.varve.proto.internal.v1.InspectPartitionResponse;
 import io.varve.proto.v1.AlterReassignmentsRequest;
 import io.varve.proto.v1.AlterReassignmentsResponse;
@@ -55,9 +53,7 @@ record Reassignments(LeaderQueries leaders) {
         if (request.getBytesPerSecond() < 0) {
             throw AdminErrors.invalid("bytes_per_second must be 0 or more, but is " + request.getBytesPerSecond());
         }
-        // Below that level nothing is pinned, and older voters know only one kind.
-        boolean keepsPins = request.getKeepPins() && image.featureLevel() >= FeatureRange.HEALING;
-        MoveKind kind = keepsPins ? MoveKind.KEEP_PIN : MoveKind.OPERATOR;
+        MoveKind kind = request.getKeepPins() ? MoveKind.KEEP_PIN : MoveKind.OPERATOR;
         var response = AlterReassignmentsResponse.newBuilder();
         List<PartitionToMove> moves = new ArrayList<>();
         List<ReassignmentResult.Builder> pending = new ArrayList<>();
@@ -102,10 +98,7 @@ record Reassignments(LeaderQueries leaders) {
             }
         }
         List<PartitionToMove> pins = List.copyOf(selected);
-        // An older controller would ignore the kind of these changes, and take them for cancellations.
-        FeatureLevels.refusal(image, new AlterReassignments(pins)).ifPresent(refusal -> {
-            throw new BrokerException(AdminErrors.of(refusal));
-        });
+
         return submitInParts(controller, pins)
                 .thenApply(all -> PinPartitionsResponse.newBuilder()
                         .setPartitions(pins.size())

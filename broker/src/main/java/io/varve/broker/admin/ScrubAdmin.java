@@ -4,17 +4,14 @@ package io.varve.broker.admin;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.security.Caller;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
-import io.varve.metadata.machine.FeatureLevels;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.ScrubReplicaRequest;
 import io.varve.proto.internal.v1.ScrubReplicaResponse;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
-import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.PlanScrubRequest;
 import io.varve.proto.v1.PlanScrubResponse;
 import io.varve.proto.v1.ScrubStepRequest;
@@ -35,7 +32,7 @@ public record ScrubAdmin(Supplier<MetadataImage> image, PeerCalls peers) {
 
     public PlanScrubResponse plan(Caller caller, PlanScrubRequest request) {
         caller.authorize(request);
-        MetadataImage now = imageAtLevel();
+        MetadataImage now = image.get();
         int node = request.getNodeId();
         if (node != 0) {
             AdminErrors.requireNode(now, node, "");
@@ -63,7 +60,7 @@ public record ScrubAdmin(Supplier<MetadataImage> image, PeerCalls peers) {
     /** A failure that concerns only this replica or its node is part of the response, so that the client does not retry it. */
     public CompletableFuture<ScrubStepResponse> step(Caller caller, ScrubStepRequest request) {
         caller.authorize(request);
-        MetadataImage now = imageAtLevel();
+        MetadataImage now = image.get();
         if (request.getOffset() < 0) {
             throw AdminErrors.invalid("the offset is " + request.getOffset() + ", but must be at least 0");
         }
@@ -112,13 +109,5 @@ public record ScrubAdmin(Supplier<MetadataImage> image, PeerCalls peers) {
                         .setHint("list the topics with varve topic list")
                         .setRetriable(false)
                         .build()));
-    }
-
-    private MetadataImage imageAtLevel() {
-        MetadataImage now = image.get();
-        FeatureLevels.below(now, FeatureRange.REPAIR).ifPresent(refusal -> {
-            throw new BrokerException(BrokerException.errorOf(refusal, Outcome.OUTCOME_NOT_APPLIED));
-        });
-        return now;
     }
 }

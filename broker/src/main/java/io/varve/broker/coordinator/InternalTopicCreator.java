@@ -8,7 +8,6 @@ import io.varve.coordinator.CoordinatorTopic;
 import io.varve.coordinator.core.CoordinatorException;
 import io.varve.metadata.Controller;
 import io.varve.metadata.NewTopicSpec;
-import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.v1.Error;
@@ -29,7 +28,7 @@ public final class InternalTopicCreator {
     public static final int SEGMENT_BYTES = 16 << 20;
 
     private final CoordinatorTopic topic;
-    private final int featureLevel;
+
     private final Supplier<MetadataImage> image;
     private final Controller controller;
     private final int voters;
@@ -37,19 +36,17 @@ public final class InternalTopicCreator {
     private @Nullable CompletableFuture<Void> creation; // guarded by this
 
     /**
-     * @param featureLevel the level that every node must support, because any of them may lead a shard
      * @param voters the number of nodes that the cluster will have at least
      * @param maxBatchBytes the largest batch that nodes accept; the topic allows it because a single record can be large
      */
     public InternalTopicCreator(
             CoordinatorTopic topic,
-            int featureLevel,
             Supplier<MetadataImage> image,
             Controller controller,
             int voters,
             int maxBatchBytes) {
         this.topic = topic;
-        this.featureLevel = featureLevel;
+
         this.image = image;
         this.controller = controller;
         this.voters = voters;
@@ -116,14 +113,6 @@ public final class InternalTopicCreator {
             return notAvailable(
                     topic.keyType() + "s need " + wanted + " nodes, but only " + registered + " have registered so far",
                     "start the remaining nodes; varve broker list shows the registered nodes");
-        }
-        for (BrokerImage broker : now.brokers().values()) {
-            if (broker.features().max() < featureLevel) {
-                return notAvailable(
-                        topic.keyType() + "s need all nodes to run this release, but node " + broker.id()
-                                + " runs an older one",
-                        "upgrade that node first");
-            }
         }
         return null;
     }

@@ -2,7 +2,6 @@
 package io.varve.broker.data;
 
 import io.varve.metadata.image.BrokerImage;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.proto.v1.Error;
@@ -90,10 +89,7 @@ final class ReadRoute {
     }
 
     private boolean isCandidate(BrokerImage node) {
-        return node.rack().equals(rack)
-                && node.eligible()
-                && !node.isStalled()
-                && node.features().max() >= FeatureRange.FOLLOWER_READS;
+        return node.rack().equals(rack) && node.eligible() && !node.isStalled();
     }
 
     static Error toFollower(String partitionName, int follower) {

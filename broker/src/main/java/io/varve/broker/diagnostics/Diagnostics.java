@@ -16,7 +16,6 @@ import io.varve.broker.security.Caller;
 import io.varve.broker.security.ClientText;
 import io.varve.broker.transaction.TransactionOperations;
 import io.varve.metadata.image.MetadataImage;
-import io.varve.metadata.machine.FeatureLevels;
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.AdvertisedAddress;
 import io.varve.proto.v1.ClusterCopy;
@@ -279,7 +278,7 @@ public final class Diagnostics {
             ErrorReason reason = response.getGroups(0).getError().getReason();
             boolean mayBeQueue = reason == ErrorReason.ERROR_REASON_GROUP_ID_NOT_FOUND
                     || reason == ErrorReason.ERROR_REASON_INCONSISTENT_GROUP_PROTOCOL;
-            if (!mayBeQueue || FeatureLevels.queueRefusal(context.image().get()).isPresent()) {
+            if (!mayBeQueue) {
                 return explainGroup(caller, described);
             }
             return describeQueue(caller, name)

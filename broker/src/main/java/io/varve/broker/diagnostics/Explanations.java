@@ -169,12 +169,12 @@ final class Explanations {
                 .flatMap(leader -> cluster.survey().report(leader).getProblemsList().stream())
                 .filter(NodeProblems::isExhaustedBudget)
                 .forEach(notices::add);
-        MemoryProblems memory = MemoryProblems.of(
+        List<ClusterProblem> memory = MemoryProblems.of(
                 cluster, node -> all.stream().anyMatch(p -> p.replicas().contains(node)));
-        notices.addAll(memory.notices());
+
         Stream<ClusterProblem> fullNodes = Stream.concat(
                 leaders.stream().filter(this::isDiskFull).map(leader -> fullLeader(name, all, leader)),
-                memory.problems().stream());
+                memory.stream());
         Stream<ClusterProblem> slowNodes = Stream.concat(
                 stalledOrSilent(all),
                 SlowNodeProblems.of(cluster, all::stream).filter(problem -> problem.getAffectedPartitions() > 0));

@@ -99,8 +99,7 @@ final class HealthCheck {
                 .filter(broker -> broker.fenced() || !cluster.reachesNoPeer())
                 .forEach(this::nodeProblem);
         survey.reports().forEach((node, report) -> diskProblem(node, report.getDisk()));
-        MemoryProblems memory = MemoryProblems.of(cluster, node -> true);
-        answer.addAllProblems(memory.problems()).addAllNotices(memory.notices());
+        answer.addAllProblems(MemoryProblems.of(cluster, node -> true));
         answer.addAllNotices(NodeProblems.refusals(cluster));
         answer.getAliveNodesList().forEach(this::linkProblem);
         answer.getAliveNodesList().stream()

@@ -3,7 +3,6 @@ package io.varve.broker.diagnostics;
 
 import io.varve.broker.admin.ClusterSnapshot;
 import io.varve.broker.admin.WaitReasons;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.Uuids;
@@ -118,10 +117,7 @@ public final class HoleProblems {
                         damage.holes() == 1 ? "" : ", one of " + damage.holes() + " holes in that replica");
         String reason = HOLE;
         String next;
-        if (image.featureLevel() < FeatureRange.REPAIR) {
-            message += "at feature level " + image.featureLevel() + ", only the whole replica can be rebuilt";
-            next = "if the partition has no other intact replica, finish the upgrade and run `varve cluster upgrade`";
-        } else if (lacksCopy(hole)) {
+        if (lacksCopy(hole)) {
             reason = NO_COPY;
             List<Integer> unreachable = hole.getUnreachableNodesList();
             String accept = "`varve partition accept-loss " + damage.replica() + "` abandons the range";

@@ -8,7 +8,6 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MqttRoute;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
-import io.varve.metadata.machine.FeatureLevels;
 import io.varve.mqttcoordinator.MqttNode;
 import io.varve.proto.MqttFilters;
 import io.varve.proto.ShellWord;
@@ -47,13 +46,6 @@ final class MqttFindings {
 
     /** Returns why the cluster cannot serve any client, if it cannot. */
     static Optional<ClusterProblem> setup(MetadataImage image) {
-        if (FeatureLevels.mqttRefusal(image).isPresent()) {
-            return Optional.of(finding(
-                    "FEATURE_LEVEL",
-                    "",
-                    "MQTT clients are refused, because the cluster's feature level is too low",
-                    "when all nodes run this release, run `varve cluster upgrade`"));
-        }
         if (MqttSetup.awaitsCopy(image)) {
             return Optional.of(finding(
                     "MQTT_AWAITS_COPY",

@@ -99,9 +99,7 @@ final class TransactionExplanations {
                 .filter(one -> one.hasLeader() && isWanted.test(one.partition()))
                 .map(PartitionImage::partition)
                 .toList();
-        if (!transactions.isAvailable()) {
-            return CompletableFuture.completedFuture(List.of());
-        }
+
         return ends(topic, partitions, Isolation.ISOLATION_READ_COMMITTED)
                 .thenCombine(
                         ends(topic, partitions, Isolation.ISOLATION_READ_UNCOMMITTED),

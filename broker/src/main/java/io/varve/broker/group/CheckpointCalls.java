@@ -4,18 +4,15 @@ package io.varve.broker.group;
 import io.varve.broker.checkpoint.GroupOffsets;
 import io.varve.broker.checkpoint.NamedPartition;
 import io.varve.broker.checkpoint.OffsetCopy;
-import io.varve.broker.error.BrokerException;
 import io.varve.broker.peer.LeaderRouter;
 import io.varve.broker.peer.LeaderRouter.Effect;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.CheckpointGroup;
 import io.varve.proto.internal.v1.CheckpointGroups;
 import io.varve.proto.internal.v1.ForwardGroupCallRequest;
 import io.varve.proto.internal.v1.ForwardGroupCallResponse;
-import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.OffsetToCommit;
 import java.time.Duration;
 import java.util.List;
@@ -25,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Reads and commits the offsets of consumer groups for a checkpoint, with one call to each coordinator. It checks no ACLs. Futures have one result
- * for each group, in the same order, and fail only below the feature level of mirroring. <i>Thread-safe.</i>
+ * for each group, in the same order, and never fail. <i>Thread-safe.</i>
  */
 public final class CheckpointCalls {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -64,13 +61,6 @@ public final class CheckpointCalls {
     }
 
     private CompletableFuture<List<CheckpointGroup>> call(List<CheckpointGroup> groups, Effect effect) {
-        int level = router.image().featureLevel();
-        if (level < FeatureRange.MIRRORING) {
-            return CompletableFuture.failedFuture(new BrokerException(
-                    ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION,
-                    "copying committed offsets needs feature level " + FeatureRange.MIRRORING
-                            + ", but the cluster is at level " + level));
-        }
         return router.scatter(
                 groups,
                 group -> router.toCoordinator(GroupSettings.TOPIC, group.getGroup()),

@@ -13,7 +13,6 @@ import io.varve.group.GroupConflicts;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupUse;
 import io.varve.group.TransactionalProducer;
-import io.varve.metadata.machine.FeatureLevels;
 import io.varve.proto.internal.v1.ForwardGroupCallResponse;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommitOffsetsResponse;
@@ -32,7 +31,6 @@ import io.varve.proto.v1.HeartbeatResponse;
 import io.varve.proto.v1.ListGroupsRequest;
 import io.varve.proto.v1.ListGroupsResponse;
 import io.varve.proto.v1.Operation;
-import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.RemoveMembersRequest;
 import io.varve.proto.v1.RemoveMembersResponse;
 import io.varve.proto.v1.ResetOffsetsRequest;
@@ -105,9 +103,8 @@ public final class GroupOperations {
     public CompletableFuture<CommitOffsetsResponse> commitOffsets(Caller caller, CommitOffsetsRequest request) {
         caller.authorize(request);
         if (!request.getTransactionalId().isEmpty()) {
-            // T23, T24: the coordinator of an earlier release would ignore the transaction and commit the offsets at
-            // once.
-            TransactionAccess.requireWrite(caller, local.topic.image(), request.getTransactionalId());
+
+            TransactionAccess.requireWrite(caller, request.getTransactionalId()); // T23
             TransactionAccess.producer(request.getProducerId(), request.getProducerEpoch());
         }
         return coordinators.commit(caller, request);
@@ -235,16 +232,6 @@ public final class GroupOperations {
         return coordinator;
     }
 
-    /** As {@link #forSubscriber}, for a member of a share group. */
-    public GroupCoordinator forShareMember(Caller caller, String group, List<String> topics) {
-        GroupCoordinator coordinator = forSubscriber(caller, group, topics);
-        // Q23: a coordinator of an earlier release could not serve the group.
-        FeatureLevels.queueRefusal(local.topic.image()).ifPresent(refusal -> {
-            throw new BrokerException(BrokerException.errorOf(refusal, Outcome.OUTCOME_NOT_APPLIED));
-        });
-        return coordinator;
-    }
-
     /**
      * For committing offsets in a transaction, together with {@link #forMember}.
      *
@@ -252,7 +239,7 @@ public final class GroupOperations {
      */
     public TransactionalProducer forTransaction(
             Caller caller, String group, String transactionalId, long producerId, short producerEpoch, boolean adds) {
-        TransactionAccess.requireWrite(caller, local.topic.image(), transactionalId); // T23
+        TransactionAccess.requireWrite(caller, transactionalId); // T23
         return local.producer(group, transactionalId, producerId, producerEpoch, adds);
     }
 

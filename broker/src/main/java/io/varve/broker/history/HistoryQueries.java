@@ -7,7 +7,6 @@ import io.varve.broker.error.Futures;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.BrokerImage;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.internal.v1.ReadSamplesRequest;
 import io.varve.proto.internal.v1.ReadSamplesResponse;
@@ -152,7 +151,7 @@ public record HistoryQueries(NodeHistory local, Supplier<MetadataImage> image, P
         if (node.id() == peers.self()) {
             return CompletableFuture.completedFuture(Optional.of(local.read(request)));
         }
-        if (node.fenced() || image.get().featureLevel() < FeatureRange.HISTORY) {
+        if (node.fenced()) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
         return peers.call(node.id(), request, ReadSamplesResponse.class, TIMEOUT)

@@ -10,7 +10,6 @@ import io.varve.broker.state.RestoreMarker;
 import io.varve.coordinator.CoordinatorTopic;
 import io.varve.metadata.Controller;
 import io.varve.metadata.NewTopicSpec;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MirrorLink;
 import io.varve.metadata.image.MqttRoute;
@@ -56,7 +55,6 @@ public final class MqttSetup {
         this.controller = context.controller();
         this.stateTopic = new InternalTopicCreator(
                 new CoordinatorTopic(MqttNode.STATE_TOPIC, settings.statePartitions(), "MQTT session"),
-                FeatureRange.MQTT,
                 image,
                 controller,
                 context.node().configuredVoters(),
@@ -127,12 +125,11 @@ public final class MqttSetup {
      */
     private CompletableFuture<Void> admitLargePackets() {
         MetadataImage now = image.get();
-        boolean isDue = now.featureLevel() >= FeatureRange.MEMORY_BOUNDS
-                && now.mqttRoutes()
-                        .find(MqttRoute.EVERYTHING)
-                        .flatMap(route -> now.topic(route.topicId()))
-                        .filter(this::needsRaise)
-                        .isPresent();
+        boolean isDue = now.mqttRoutes()
+                .find(MqttRoute.EVERYTHING)
+                .flatMap(route -> now.topic(route.topicId()))
+                .filter(this::needsRaise)
+                .isPresent();
         return isDue
                 ? sharedRaise().copy().completeOnTimeout(null, 1, TimeUnit.SECONDS)
                 : CompletableFuture.completedFuture(null);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.mqtt;
 
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MirrorLink;
 import io.varve.metadata.image.MqttRoute;
@@ -43,8 +42,7 @@ public final class MqttViews {
         // A route whose topic was deleted stays, so that its messages are refused instead of going to a wider route.
         List<Route> routes = stored.stream().map(MqttViews::route).toList();
         Optional<TopicImage> state = image.topic(MqttNode.STATE_TOPIC);
-        boolean upgraded = state.isPresent() && image.featureLevel() >= FeatureRange.MEMORY_BOUNDS;
-        long retainableBytes = upgraded
+        long retainableBytes = state.isPresent()
                 ? TopicConfigCatalog.number(state.get(), TopicConfigCatalog.MAX_MESSAGE_BYTES)
                         - MqttView.BATCH_OVERHEAD_BYTES
                 : 0;
@@ -52,7 +50,6 @@ public final class MqttViews {
                 state.map(MqttViews::leaders).orElse(List.of()),
                 new Routes(image.mqttRoutes().version(), routes),
                 Collections.unmodifiableMap(topics),
-                upgraded,
                 (int) Math.max(MqttView.PACKET_BYTES_MIN, Math.min(packetBytesMax, retainableBytes)),
                 origins(image, topics.keySet()));
     }
@@ -60,7 +57,7 @@ public final class MqttViews {
     private static TopicOrigins origins(MetadataImage image, Set<UUID> routed) {
         Map<UUID, String> names = new HashMap<>();
         Map<UUID, String> copiedBy = new HashMap<>();
-        boolean demoted = !routed.isEmpty() && image.featureLevel() >= FeatureRange.CLUSTER_COPIES;
+        boolean demoted = !routed.isEmpty();
         for (UUID id : routed) {
             TopicImage topic = image.topic(id).orElseThrow();
             names.put(id, topic.name());

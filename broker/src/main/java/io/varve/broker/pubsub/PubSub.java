@@ -8,9 +8,7 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.group.GroupOperations;
 import io.varve.broker.security.Caller;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.TopicImage;
-import io.varve.metadata.machine.FeatureLevels;
 import io.varve.proto.v1.ConsumeRequest;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.OpenPublisherRequest;
@@ -79,9 +77,6 @@ public final class PubSub {
         if (plane.progress().isCutOff()) {
             throw Retries.cutOff(plane, Outcome.OUTCOME_NOT_APPLIED);
         }
-        FeatureLevels.below(plane.router().image(), FeatureRange.PUB_SUB).ifPresent(refusal -> {
-            throw new BrokerException(BrokerException.errorOf(refusal, Outcome.OUTCOME_NOT_APPLIED));
-        });
     }
 
     /** Returns the topics once this node knows them, and creates the missing ones if it may. */

@@ -2,7 +2,6 @@
 package io.varve.broker.queue;
 
 import io.varve.metadata.image.DeadLetterTopics;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
@@ -22,7 +21,6 @@ public final class QueueConfigs {
                 new QueueSettings.Backoff(config.backoffMillis(), config.backoffMaxMillis()),
                 DeadLetterTopics.of(image, queue).orElse(null),
                 new QueueSettings.Mode(
-                        config.readsCommitted(), topic.delayedDelivery(), config.isOrdered(), config.storesLocks()),
-                image.featureLevel() >= FeatureRange.QUEUE_BITMAPS);
+                        config.readsCommitted(), topic.delayedDelivery(), config.isOrdered(), config.storesLocks()));
     }
 }

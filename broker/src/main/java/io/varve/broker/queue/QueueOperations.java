@@ -28,13 +28,13 @@ public final class QueueOperations {
     }
 
     /**
-     * Checks that the caller may work on the queue (Q22), that the cluster has queues (Q23), and that the name is valid.
+     * Checks that the caller may work on the queue (Q22), and that the name is valid.
      *
      * @throws BrokerException otherwise
      */
     public void authorize(Caller caller, String queue) {
         caller.require(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, queue);
-        QueueRequestChecks.requireFeature(node.image.get());
+
         QueueRequestChecks.requireName(queue);
     }
 

@@ -14,7 +14,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A valid change of one entity's quotas. The byte rates of users have their own command, which every feature level with quotas knows. All
+ * A valid change of one entity's quotas. The byte rates of users have their own command. All
  * other quotas are entity configs. <i>Immutable.</i>
  *
  * @param values 0 removes a quota, and a missing type is unchanged

@@ -5,16 +5,12 @@ import com.google.common.cache.CacheBuilder;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.Caller;
-import io.varve.metadata.image.FeatureRange;
-import io.varve.metadata.image.MetadataImage;
-import io.varve.metadata.machine.FeatureLevels;
 import io.varve.proto.state.v1.StatePage;
 import io.varve.proto.v1.ErrorReason;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 
 /** Answers the links of other clusters that ask for this cluster's state (X26). <i>Thread-safe.</i> */
 public final class StateExports {
@@ -25,7 +21,7 @@ public final class StateExports {
     public static final String KINDS = "";
 
     private final ClusterState state;
-    private final Supplier<MetadataImage> image;
+
     private final BooleanSupplier isCutOff;
 
     /** A link asks every few seconds, so each client's reads of a kind are audited once an hour. */
@@ -35,9 +31,9 @@ public final class StateExports {
             .<String, Boolean>build()
             .asMap();
 
-    public StateExports(ClusterState state, Supplier<MetadataImage> image, BooleanSupplier isCutOff) {
+    public StateExports(ClusterState state, BooleanSupplier isCutOff) {
         this.state = state;
-        this.image = image;
+
         this.isCutOff = isCutOff;
     }
 
@@ -48,9 +44,7 @@ public final class StateExports {
         if (!name.equals(SchemaFloor.KIND)) { // R12: every link needs the highest id, which is no secret.
             caller.requireSuperUser("read the cluster state");
         }
-        FeatureLevels.below(image.get(), FeatureRange.CLUSTER_COPIES).ifPresent(error -> {
-            throw new BrokerException(error.reason(), error.message(), error.hint());
-        });
+
         if (isCutOff.getAsBoolean()) { // X27: old metadata would make the link undo newer changes.
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_COORDINATOR_NOT_AVAILABLE, "the node has lost contact with its cluster");

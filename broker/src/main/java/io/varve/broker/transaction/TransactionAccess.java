@@ -11,18 +11,22 @@ import io.varve.proto.v1.Resource;
 import io.varve.transaction.machine.ProducerIdAndEpoch;
 import io.varve.transaction.machine.TransactionSettings;
 
-/** The checks that precede every use of a transactional id (T23, T24). Each throws a {@link BrokerException}. */
+/** The checks that precede every use of a transactional id (T23). Each throws a {@link BrokerException}. */
 public final class TransactionAccess {
     private TransactionAccess() {}
 
     /** For everything that a producer does under the id. */
-    public static void requireWrite(Caller caller, MetadataImage image, String id) {
-        require(caller, Operation.OPERATION_WRITE, image, id);
+    public static void requireWrite(Caller caller, String id) {
+        require(caller, Operation.OPERATION_WRITE, id);
     }
 
-    static void require(Caller caller, Operation operation, MetadataImage image, String id) {
+    public static void requireWrite(Caller caller, MetadataImage image, String id) {
+        requireWrite(caller, id);
+    }
+
+    static void require(Caller caller, Operation operation, String id) {
         caller.require(operation, Resource.RESOURCE_TRANSACTIONAL_ID, id);
-        requireLevel(image, "transactions");
+
         if (id.isEmpty() || id.length() > TransactionSettings.ID_LENGTH_MAX) {
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,

@@ -10,7 +10,6 @@ import io.varve.broker.schema.RegistryTopic;
 import io.varve.broker.security.Caller;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicNames;
 import io.varve.proto.internal.v1.ForwardTransactionCallRequest;
@@ -70,14 +69,9 @@ public final class TransactionOperations {
         this.calls = new TransactionCalls(node, creator);
     }
 
-    /** Whether the cluster's feature level allows transactions (T24). */
-    public boolean isAvailable() {
-        return node.image.get().featureLevel() >= FeatureRange.TRANSACTIONS;
-    }
-
-    /** Requires the feature level, a valid id and WRITE on it. */
+    /** Requires a valid id and WRITE on it. */
     public void requireWrite(Caller caller, String id) {
-        TransactionAccess.requireWrite(caller, node.image.get(), id);
+        TransactionAccess.requireWrite(caller, id);
     }
 
     /** Takes a backup's hold to the coordinator of its shard, and returns the receipt (T30). No client can call it. */
@@ -186,7 +180,7 @@ public final class TransactionOperations {
     public CompletableFuture<ListOpenTransactionsResponse> listOpenTransactions(
             Caller caller, ListOpenTransactionsRequest request) {
         caller.authorize(request);
-        TransactionAccess.requireLevel(node.image.get(), "transactions");
+
         return calls.toLeader(caller, request.getTopic(), request.getPartition(), call().setListOpen(request))
                 .thenApply(ForwardTransactionCallResponse::getListOpen);
     }
@@ -194,7 +188,7 @@ public final class TransactionOperations {
     public CompletableFuture<AbortHangingTransactionResponse> abortHangingTransaction(
             Caller caller, AbortHangingTransactionRequest request) {
         caller.authorize(request);
-        TransactionAccess.requireLevel(node.image.get(), "transactions");
+
         return calls.toLeader(caller, request.getTopic(), request.getPartition(), call().setAbortHanging(request))
                 .thenApply(ForwardTransactionCallResponse::getAbortHanging);
     }
@@ -207,7 +201,7 @@ public final class TransactionOperations {
 
     /** Creates the coordinators' topic if it is missing. The future has the id of the coordinator, or 0 if there is none, and never fails. */
     public CompletableFuture<Integer> findCoordinator(Caller caller, String id) {
-        TransactionAccess.require(caller, Operation.OPERATION_DESCRIBE, node.image.get(), id);
+        TransactionAccess.require(caller, Operation.OPERATION_DESCRIBE, id);
         return creator.ready().handle((ready, failure) -> local.topic().coordinatorOf(id));
     }
 
@@ -261,7 +255,7 @@ public final class TransactionOperations {
     /** Reports every failure, even a denial, in the description. */
     public CompletableFuture<TransactionDescription> describeLocal(Caller caller, String id) {
         try {
-            TransactionAccess.require(caller, Operation.OPERATION_DESCRIBE, node.image.get(), id);
+            TransactionAccess.require(caller, Operation.OPERATION_DESCRIBE, id);
         } catch (BrokerException refusal) {
             return CompletableFuture.completedFuture(TransactionCalls.failed(id, refusal.error()));
         }
@@ -278,7 +272,7 @@ public final class TransactionOperations {
     /** As {@link #abortHangingTransaction}, but only for a partition that this node leads. */
     public CompletableFuture<?> abortHangingLocal(Caller caller, AbortHangingTransactionRequest request) {
         caller.authorize(request);
-        TransactionAccess.requireLevel(node.image.get(), "transactions");
+
         return node.call(call().setAbortHanging(request).build());
     }
 

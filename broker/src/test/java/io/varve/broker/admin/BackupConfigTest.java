@@ -7,8 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.ClusterConfigCatalog;
-import io.varve.metadata.image.FeatureRange;
-import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.proto.v1.AlterClusterConfigsRequest;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
@@ -39,13 +37,11 @@ class BackupConfigTest {
     }
 
     @Test
-    void shouldNeedAStoreAndItsFeatureLevel() {
+    void shouldNeedAStore() {
         for (String config : List.of(ClusterConfigCatalog.BACKUP, ClusterConfigCatalog.TIERED_BY_DEFAULT)) {
             try (TestBroker node = new TestBroker()) {
                 assertThat(refusalOf(node, Caller.cluster(), config, true)).contains("set remote.url");
                 assertThat(refusalOf(node, Caller.cluster(), config, false)).contains("set remote.url");
-                node.image.plus(new FeatureRecord(FeatureRange.CLUSTER_COPIES - 1));
-                assertThat(refusalOf(node, Caller.cluster(), config, false)).contains("needs feature level 13");
             }
         }
     }

@@ -4,9 +4,7 @@ package io.varve.broker.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.broker.fixture.TestImage;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataRecord.EntityConfigRecord;
-import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.machine.EntityConfigCommands;
 import io.varve.proto.v1.Error;
 import java.util.Map;
@@ -22,13 +20,10 @@ class BatchLimitTest {
     private final TestImage image = new TestImage().nodes(1, 2).node(3, true);
 
     @Test
-    void shouldAllowALargeTopicAsSoonAsTheLevelIsRaised() {
-        image.plus(new FeatureRecord(FeatureRange.LARGE_BATCHES - 1));
+    void shouldAllowATopicUpToTheSmallestLimit() {
+
         publish(2, 28);
         publish(3, 64);
-        assertThat(problem(20).orElseThrow().getHint()).contains("varve cluster upgrade");
-
-        image.plus(new FeatureRecord(FeatureRange.LARGE_BATCHES));
 
         assertThat(problem(28)).isEmpty();
         assertThat(problem(29)).isPresent();
@@ -36,7 +31,7 @@ class BatchLimitTest {
 
     @Test
     void shouldNameTheSmallestNodeEvenWhileItIsDown() {
-        image.plus(new FeatureRecord(FeatureRange.LARGE_BATCHES));
+
         publish(2, 12);
         publish(3, 28);
         assertThat(problem(20).orElseThrow().getMessage()).contains("node 2's limit of 12 MiB");
@@ -47,11 +42,8 @@ class BatchLimitTest {
     }
 
     @Test
-    void shouldPublishOnlyAChangeThatAllVotersCanStore() {
-        image.plus(new FeatureRecord(FeatureRange.ENTITY_CONFIGS - 1));
-        assertThat(new BatchLimit(2, 28 * MIB).publication(image.get())).isEmpty();
+    void shouldPublishOnlyAChange() {
 
-        image.plus(new FeatureRecord(FeatureRange.ENTITY_CONFIGS));
         publish(2, 28);
 
         assertThat(new BatchLimit(2, 28 * MIB).publication(image.get())).isEmpty();

@@ -53,8 +53,10 @@ class GroupConfigAdminTest {
         assertThat(refusal(admin.alter(cluster, "q", ORDERED, List.of("queue.order"), false))
                         .getMessage())
                 .contains("both set and unset");
-        node.image.plus(new FeatureRecord(FeatureRange.QUEUES - 1));
-        assertThat(refusal(alter(cluster, ORDERED)).getHint()).contains("varve cluster upgrade");
+        node.image.plus(new FeatureRecord(FeatureRange.BASELINE));
+        assertThat(refusal(alter(cluster, Map.of("queue.holds.retention", "false")))
+                        .getHint())
+                .contains("varve cluster upgrade");
 
         assertThat(node.commands).isEmpty();
     }

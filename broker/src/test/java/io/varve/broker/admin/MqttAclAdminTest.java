@@ -11,9 +11,7 @@ import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.security.Caller;
 import io.varve.broker.security.Secrets;
 import io.varve.metadata.access.AccessMode;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataRecord.AccessModeRecord;
-import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.proto.v1.ChangeRulesRequest;
 import io.varve.proto.v1.ListRefusalsRequest;
 import io.varve.proto.v1.ListRulesRequest;
@@ -64,14 +62,6 @@ class MqttAclAdminTest {
         assertThat(ann.mayUseMqtt(OPERATION_READ, "dev/#", "c")).isTrue();
         assertThat(ann.seesMqtt(OPERATION_READ, "dev/1", "c")).isTrue();
         assertThat(node.security.audit).singleElement().asString().contains("would-refuse", "\"mqtt\"", "dev/#");
-    }
-
-    @Test
-    void shouldSendNoAclToTheControllerBelowTheFeatureLevel() {
-        node.image.plus(new FeatureRecord(FeatureRange.MQTT - 1));
-
-        assertThatThrownBy(() -> allowWrite("a")).hasMessageContaining("needs level 7");
-        assertThat(node.commands).isEmpty();
     }
 
     @Test

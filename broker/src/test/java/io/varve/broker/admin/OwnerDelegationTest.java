@@ -12,8 +12,6 @@ import io.varve.broker.security.Authentication.HttpConnection;
 import io.varve.broker.security.Caller;
 import io.varve.broker.security.OwnerFile;
 import io.varve.metadata.access.ClientPrincipal;
-import io.varve.metadata.image.FeatureRange;
-import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.proto.v1.DelegateOwnerRequest;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
@@ -73,15 +71,6 @@ class OwnerDelegationTest {
     @Test
     void shouldNameANodeThatDoesNotAnswer() {
         assertThatThrownBy(() -> delegate(owner, 3)).hasMessageContaining("could not get an owner's token from node 3");
-    }
-
-    @Test
-    void shouldAskNoOtherNodeBeforeTheClusterIsUpgraded() {
-        image.plus(new FeatureRecord(FeatureRange.MEMORY_BOUNDS - 1));
-
-        assertThatThrownBy(() -> delegate(owner, 2)).hasMessageContaining("needs feature level 9");
-        assertThat(delegate(owner, 1)).isNotEmpty();
-        assertThat(peers.called).isEmpty();
     }
 
     private String delegate(Caller caller, int nodeId) {

@@ -9,9 +9,7 @@ import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestImage;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.EntityType;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataRecord.EntityConfigRecord;
-import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.proto.v1.CreatePartitionsRequest;
 import io.varve.proto.v1.CreateTopicsRequest;
 import io.varve.proto.v1.DeleteTopicsRequest;
@@ -63,16 +61,6 @@ class QuotaAdminTest {
                 .getResults(0)
                 .getError()
                 .getReason();
-    }
-
-    @Test
-    void shouldAcceptOnlyTheByteRatesOfUsersBelowTheFeatureLevelAndApplyNoPartOfARefusedChange() {
-        node.image.plus(new FeatureRecord(FeatureRange.ENTITY_CONFIGS - 1));
-        set(ofAnn().setProduceBytesPerSecond(100));
-
-        assertThatThrownBy(() -> set(ofAnn().setProduceBytesPerSecond(200).setRequestPercentage(5)))
-                .hasMessageContaining("needs level 9");
-        assertThat(list()).map(Quota::getProduceBytesPerSecond).containsExactly(100L);
     }
 
     @Test

@@ -131,7 +131,7 @@ class ReassignmentsTest {
                     return CompletableFuture.completedFuture(
                             new ApplyReply(1, 1, new CommandResult.Partitions(results)));
                 },
-                () -> image.plus(new FeatureRecord(FeatureRange.MOVES)),
+                () -> image.plus(new FeatureRecord(FeatureRange.BASELINE)),
                 UUID::randomUUID);
     }
 

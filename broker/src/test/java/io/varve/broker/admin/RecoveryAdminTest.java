@@ -11,7 +11,6 @@ import io.varve.broker.security.Caller;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody.FenceBrokers;
 import io.varve.metadata.command.MetadataCommand;
-import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.proto.internal.v1.DescribeReplicaResponse;
 import io.varve.proto.internal.v1.ReplicaContent;
@@ -140,15 +139,6 @@ class RecoveryAdminTest {
 
         has(2, 2951, 2951);
         assertThat(plan(0).getRecommendedNodeId()).isEqualTo(2);
-    }
-
-    @Test
-    void shouldElectWithoutANoticeBeforeTheUpgradeIsFinished() {
-        image.plus(new FeatureRecord(4));
-
-        assertThat(recover(from(0, 2)).hasError()).isFalse();
-        assertThat(acknowledge(DataLossSelector.newBuilder().setTopic("orders")))
-                .isZero();
     }
 
     @Test

@@ -18,10 +18,8 @@ import io.varve.broker.security.AccessControl;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.command.CommandBody.ChangeRules;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord;
-import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.proto.v1.ChangeRoleMembersRequest;
 import io.varve.proto.v1.DeleteRoleRequest;
 import io.varve.proto.v1.DeleteUserRequest;
@@ -189,16 +187,6 @@ class RoleAdminTest {
 
         assertThat(rebuilt.security()).isEqualTo(node.image.get().security());
         assertThat(rebuilt.security().roles()).containsOnlyKeys("ops");
-    }
-
-    @Test
-    void shouldRefuseRolesAndTheirAclsBelowTheirFeatureLevel() {
-        node.image.plus(new FeatureRecord(FeatureRange.ENTITY_CONFIGS - 1));
-
-        assertThatThrownBy(() -> add("ops", "User:ann")).hasMessageContaining("level 9");
-        assertThatThrownBy(() -> acl(true, "Role:ops", OPERATION_READ, RESOURCE_TOPIC, "t"))
-                .hasMessageContaining("level 9");
-        assertThat(list()).isEmpty();
     }
 
     @ParameterizedTest

@@ -3,12 +3,9 @@ package io.varve.broker.admin;
 
 import static io.varve.proto.v1.Operation.OPERATION_READ;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.security.Caller;
-import io.varve.metadata.image.FeatureRange;
-import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.SchemaTopic;
 import io.varve.proto.AclWords;
 import io.varve.proto.v1.AlterTopicConfigsRequest;
@@ -79,15 +76,6 @@ class SchemaAccessTest {
                         .join()
                         .getRefusalsList())
                 .hasSize(1);
-    }
-
-    @Test
-    void shouldSendNothingToTheControllerBelowTheFeatureLevel() {
-        node.image.plus(new FeatureRecord(FeatureRange.SCHEMAS - 1));
-
-        assertThatThrownBy(() -> allowReading("a")).hasMessageContaining("needs level 12");
-        assertThat(create(ann, "follow").getMessage()).contains("needs feature level 12");
-        assertThat(node.commands).isEmpty();
     }
 
     private void allowReading(String prefix) {

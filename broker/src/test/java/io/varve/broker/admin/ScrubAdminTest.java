@@ -26,7 +26,7 @@ class ScrubAdminTest {
             .topic("orders")
             .partition("orders", 1, List.of(1, 2), List.of(1))
             .partition("orders", 2, List.of(2, 3), List.of(2, 3))
-            .plus(new MetadataRecord.FeatureRecord(FeatureRange.REPAIR));
+            .plus(new MetadataRecord.FeatureRecord(FeatureRange.BASELINE));
     private final ScrubAdmin admin = new ScrubAdmin(image, new SilentPeers());
 
     private static final class SilentPeers implements PeerCalls {
@@ -51,14 +51,6 @@ class ScrubAdminTest {
     void shouldRefuseAnUnknownTopicOrNodeInsteadOfScrubbingNothing() {
         assertThatThrownBy(() -> plan("missing", 0)).hasMessageContaining("missing");
         assertThatThrownBy(() -> plan("", 9)).hasMessageContaining("9");
-    }
-
-    @Test
-    void shouldWaitForItsFeatureLevel() {
-        image.plus(new MetadataRecord.FeatureRecord(FeatureRange.REPAIR - 1));
-
-        assertThatThrownBy(() -> plan("", 0)).hasMessageContaining("feature level 13");
-        assertThatThrownBy(() -> errorOn(2)).hasMessageContaining("feature level 13");
     }
 
     @Test

@@ -157,15 +157,6 @@ class TopicGuardsTest {
     }
 
     @Test
-    void shouldNotDisableDeletionsWhileANodeCouldIgnoreIt() {
-        node.image.plus(new FeatureRecord(FeatureRange.DELETION_SWITCH - 1));
-
-        assertThatThrownBy(() ->
-                        alterCluster(AlterClusterConfigsRequest.newBuilder().putSet("delete.topic.enable", "false")))
-                .hasMessageContaining("needs feature level 14");
-    }
-
-    @Test
     void shouldAuditTheOldAndTheNewValueOfATopicConfigButNoDryRun() {
         create(false, topic("a", 1).putConfigs("retention.ms", "30d"));
         var request = AlterTopicConfigsRequest.newBuilder();
@@ -188,20 +179,11 @@ class TopicGuardsTest {
     }
 
     @Test
-    void shouldRefuseBothBelowTheirFeatureLevel() {
-        node.image.plus(new FeatureRecord(FeatureRange.ENTITY_CONFIGS - 1));
-
-        assertThatThrownBy(() -> cap("a.", 1)).hasMessageContaining("level 9");
-        assertThat(create(false, protectedTopic("ledger")).get(0).getError().getMessage())
-                .contains("level 9");
-    }
-
-    @Test
-    void shouldNameBothFeatureLevelsAndTheUpgradeWhenTieringIsTooNew() {
-        node.image.plus(new FeatureRecord(FeatureRange.TIERING - 1));
+    void shouldNameBothFeatureLevelsAndTheUpgradeWhenAConfigIsTooNew() {
+        node.image.plus(new FeatureRecord(FeatureRange.BASELINE));
         create(false, topic("a", 1));
         var request = AlterTopicConfigsRequest.newBuilder();
-        request.addChangesBuilder().setTopic("a").putSet("remote.storage.enable", "TRUE");
+        request.addChangesBuilder().setTopic("a").putSet("force.partition.increase", "TRUE");
 
         Error altered = node.broker
                 .admin()
@@ -210,12 +192,12 @@ class TopicGuardsTest {
                 .join()
                 .getResults(0)
                 .getError();
-        Error created = create(false, topic("b", 1).putConfigs("remote.storage.enable", "true"))
+        Error created = create(false, topic("b", 1).putConfigs("force.partition.increase", "true"))
                 .get(0)
                 .getError();
 
         assertThat(List.of(altered, created)).allSatisfy(error -> {
-            assertThat(error.getMessage()).endsWith("needs feature level 11, and the cluster is at level 10");
+            assertThat(error.getMessage()).endsWith("needs feature level 15, and the cluster is at level 14");
             assertThat(error.getHint()).contains("varve cluster upgrade");
         });
     }

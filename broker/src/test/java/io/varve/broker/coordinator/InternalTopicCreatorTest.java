@@ -36,7 +36,7 @@ class InternalTopicCreatorTest {
     private MetadataImage image = MetadataImage.EMPTY.at(1, 1);
 
     private final InternalTopicCreator topic =
-            new InternalTopicCreator(TOPIC, FeatureRange.GROUPS, () -> image, controller(), VOTERS, 8 << 20);
+            new InternalTopicCreator(TOPIC, () -> image, controller(), VOTERS, 8 << 20);
 
     /** Made with fewer replicas it would keep them for ever. */
     @Test
@@ -50,15 +50,13 @@ class InternalTopicCreatorTest {
         assertThat(asked).isEmpty();
     }
 
-    /** A node of an older release could lead its partitions, and would know nothing of groups. */
+    /** A lost machine keeps the registration of its last release. */
     @Test
-    void shouldWaitForTheLastNodeOfAnUpgrade() {
+    void shouldNotWaitForANodeThatTheUpgradeHasSkipped() {
         register(1, FeatureRange.SUPPORTED);
         register(2, FeatureRange.SUPPORTED);
         register(3, new FeatureRange(1, LEVEL_BEFORE_GROUPS));
 
-        assertThat(refusal().getMessage()).contains("node 3");
-        register(3, FeatureRange.SUPPORTED);
         assertThat(topic.ready()).isNotDone();
     }
 
@@ -94,7 +92,7 @@ class InternalTopicCreatorTest {
                 () -> image,
                 UUID::randomUUID);
 
-        assertThat(new InternalTopicCreator(TOPIC, FeatureRange.GROUPS, () -> image, quick, 1, 8 << 20).ready())
+        assertThat(new InternalTopicCreator(TOPIC, () -> image, quick, 1, 8 << 20).ready())
                 .isCompletedExceptionally();
     }
 

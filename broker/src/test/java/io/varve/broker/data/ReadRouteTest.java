@@ -4,26 +4,24 @@ package io.varve.broker.data;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.broker.fixture.TestImage;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.replication.ReadRequest;
 import io.varve.storage.LogId;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
 
-/** P56. Node 1 leads, node 3 runs an earlier release, and node 4 is out of sync. */
+/** P56. Node 1 leads, and node 4 is out of sync. */
 class ReadRouteTest {
     private static final long SECOND = 1_000_000_000L;
-    private static final int LEVEL = FeatureRange.FOLLOWER_READS;
+
     private static final LogId ID = new LogId(TestImage.topicId("t"), 0);
 
     private final TestImage image = new TestImage()
             .nodes(1, 2, 3, 4, 5)
-            .rack(1, "a", LEVEL)
-            .rack(2, "b", LEVEL)
-            .rack(3, "c", LEVEL - 1)
-            .rack(4, "d", LEVEL)
-            .rack(5, "a", LEVEL)
+            .rack(1, "a")
+            .rack(2, "b")
+            .rack(4, "d")
+            .rack(5, "a")
             .topic("t")
             .partition("t", 1, List.of(1, 2, 3, 4, 5), List.of(1, 2, 3, 5));
     private final Semaphore entries = new Semaphore(1);
@@ -43,7 +41,7 @@ class ReadRouteTest {
     }
 
     @Test
-    void shouldRedirectOnlyToACapableInSyncFollowerThatIsNearerThanTheLeader() {
+    void shouldRedirectOnlyToAnInSyncFollowerThatIsNearerThanTheLeader() {
         for (String rack : List.of("", "a", "c", "d", "elsewhere")) {
             assertThat(select(route(ReplicaSelector.RACK, rack, true))).as(rack).isZero();
         }

@@ -8,8 +8,6 @@ import io.varve.broker.fixture.TestBatch;
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.fixture.TestProducer;
 import io.varve.broker.security.Caller;
-import io.varve.metadata.image.FeatureRange;
-import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.proto.v1.Acks;
 import io.varve.proto.v1.AppendIfRequest;
 import io.varve.proto.v1.AppendIfResponse;
@@ -102,18 +100,6 @@ class TransactionalDataTest {
 
         node.security.allow("writer", Operation.OPERATION_WRITE, Resource.RESOURCE_TRANSACTIONAL_ID, "billing");
         assertThat(append(writer, batch, Acks.ACKS_ALL, V2, null)).isEqualTo(1);
-    }
-
-    @Test
-    void shouldRefuseTransactionsAndConditionsBelowTheirFeatureLevel() {
-        byte[] batch = new TestProducer(node, "billing").batch(0, 10);
-        node.image.plus(new FeatureRecord(FeatureRange.TRANSACTIONS - 1));
-
-        assertThat(refused(batch, Acks.ACKS_ALL, V2, null)).isEqualTo(ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION);
-        assertThat(refused(TestBatch.of(1, 10), Acks.ACKS_ALL, AppendOptions.DEFAULT, 0L))
-                .isEqualTo(ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION);
-        assertThat(refusal(() -> appendIf(0)).getMessage())
-                .isEqualTo("conditional appends need feature level 5, but the cluster is at level 4");
     }
 
     @Test

@@ -16,9 +16,7 @@ import io.varve.metadata.command.CommandBody.SetBrokerDuty;
 import io.varve.metadata.command.CommandBody.SetSlowness;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.image.BrokerImage.Duty;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
-import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.image.Slowness;
 import io.varve.metadata.image.Slowness.Cause;
@@ -66,7 +64,7 @@ class FaultTableTest {
     private int leader = 1;
     private final List<CommandBody> commands = new ArrayList<>();
     private int quorumLeader = 1;
-    private int featureLevel = FeatureRange.SUPPORTED.max();
+
     private String recovery = "balanced";
     private ReplicaState.Builder follower = ReplicaState.newBuilder().setNodeId(3);
 
@@ -306,18 +304,6 @@ class FaultTableTest {
     }
 
     @Test
-    void aLackOfMemoryIsOnlyANoticeUntilTheUpgradeIsFinished() {
-        featureLevel = FeatureRange.MEMORY_BOUNDS - 1;
-        lackMemory(3);
-
-        assertThat(health().getHealthy()).isTrue();
-        assertThat(List.of(health().getNoticesList(), topic().getNoticesList()))
-                .allSatisfy(notices -> assertThat(notices)
-                        .extracting(ClusterProblem::getReason)
-                        .contains("DIRECT_MEMORY_EXHAUSTED"));
-    }
-
-    @Test
     void aTopicWhoseReplicasAreInSyncIsExplainedByTheMemoryOfItsNodes() {
         lackMemory(3);
         lackMemory(4);
@@ -458,7 +444,7 @@ class FaultTableTest {
         var configs = new TreeMap<>(Map.of(TopicConfigCatalog.UNCLEAN_RECOVERY, recovery));
         image.plus(new TopicRecord(TestImage.topicId("orders"), "orders", configs, Durability.FLUSHED))
                 .partition("orders", leader, ALL, isr);
-        image.plus(new FeatureRecord(featureLevel));
+
         commands.forEach(command -> image.apply(MetadataCommand.unfenced(command)));
         var quorum = DescribeQuorumResponse.newBuilder().setLeader(quorumLeader).build();
         return new ClusterSnapshot(

@@ -10,8 +10,6 @@ import io.varve.broker.inspection.NodeSurvey;
 import io.varve.broker.inspection.QuorumDescriptions;
 import io.varve.metadata.LeaderInfo;
 import io.varve.metadata.QuorumState;
-import io.varve.metadata.image.FeatureRange;
-import io.varve.metadata.image.MetadataRecord;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.InspectDiskResponse;
 import io.varve.proto.internal.v1.ReplicaHole;
@@ -23,8 +21,6 @@ import java.util.OptionalInt;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class HoleProblemsTest {
 
@@ -39,13 +35,11 @@ class HoleProblemsTest {
         for (int i = 0; i < PARTITIONS; i++) {
             image.partition("orders", 2, List.of(2), List.of(2));
         }
-        image.plus(new MetadataRecord.FeatureRecord(FeatureRange.REPAIR));
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {FeatureRange.REPAIR - 1, FeatureRange.REPAIR})
-    void shouldNameAHoleInHealthAndInTheExplanationsOfItsNodeAndItsPartition(int level) { // H6
-        image.plus(new MetadataRecord.FeatureRecord(level));
+    @Test
+    void shouldNameAHoleInHealthAndInTheExplanationsOfItsNodeAndItsPartition() { // H6
+
         hole(1, 600, 650);
 
         assertThat(health().getHealthy()).isFalse();

@@ -10,8 +10,6 @@ import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.fixture.TestImage;
 import io.varve.broker.fixture.TestProducer;
 import io.varve.broker.security.Caller;
-import io.varve.metadata.image.FeatureRange;
-import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.MetadataRecord.MqttRouteRecord;
 import io.varve.metadata.image.MetadataRecord.MqttRouteRemovedRecord;
 import io.varve.metadata.image.MqttRoute;
@@ -95,10 +93,6 @@ class MqttDiagnosticsTest {
 
         data.image.topic("mqtt");
         assertThat(problem("", "MQTT_NO_ROUTE").getMessage()).contains("the existing topic mqtt");
-        assertThat(notices()).isEmpty();
-
-        data.image.plus(new FeatureRecord(FeatureRange.QUEUES));
-        problem("", "FEATURE_LEVEL");
         assertThat(notices()).isEmpty();
     }
 

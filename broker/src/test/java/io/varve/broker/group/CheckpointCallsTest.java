@@ -2,7 +2,6 @@
 package io.varve.broker.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.broker.checkpoint.GroupOffsets;
 import io.varve.broker.checkpoint.NamedPartition;
@@ -10,8 +9,6 @@ import io.varve.broker.checkpoint.OffsetCopy;
 import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestImage;
 import io.varve.broker.security.Caller;
-import io.varve.metadata.image.FeatureRange;
-import io.varve.metadata.image.MetadataRecord;
 import io.varve.proto.v1.HeartbeatRequest;
 import java.util.List;
 import java.util.Map;
@@ -64,15 +61,6 @@ class CheckpointCallsTest {
 
         assertThat(found.get(0).problem()).contains("node 2");
         assertThat(found.get(1).problem()).isEmpty();
-    }
-
-    @Test
-    void shouldCallNoOtherNodeBelowTheFeatureLevel() {
-        String there = groupOf(2);
-        node.image.plus(new MetadataRecord.FeatureRecord(FeatureRange.MIRRORING - 1));
-
-        assertThatThrownBy(() -> read(there)).hasMessageContaining("needs feature level 10");
-        assertThat(node.peers.called).isEmpty();
     }
 
     private GroupOffsets read(String group) {

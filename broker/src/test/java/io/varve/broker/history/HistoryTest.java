@@ -10,8 +10,6 @@ import io.varve.broker.fixture.TestPeers;
 import io.varve.broker.fixture.TestSecurity;
 import io.varve.broker.group.TopicLags;
 import io.varve.broker.security.Caller;
-import io.varve.metadata.image.FeatureRange;
-import io.varve.metadata.image.MetadataRecord;
 import io.varve.proto.internal.v1.ReadSamplesRequest;
 import io.varve.proto.v1.DescribeGroupHistoryRequest;
 import io.varve.proto.v1.DescribeNodeHistoryRequest;
@@ -113,16 +111,6 @@ class HistoryTest {
 
         assertThat(nodes(0).getMissingNodesList()).containsExactly(3, 4);
         assertThat(peers.called).containsExactly(2, 3);
-    }
-
-    @Test
-    void shouldAskNoPeerUntilTheClusterHasTheFeatureLevel() {
-        image.plus(new MetadataRecord.FeatureRecord(FeatureRange.HISTORY - 1));
-        assertThat(nodes(0).getMissingNodesList()).containsExactly(2);
-        assertThat(peers.called).isEmpty();
-
-        image.plus(new MetadataRecord.FeatureRecord(FeatureRange.HISTORY));
-        assertThat(nodes(0).getMissingNodesList()).isEmpty();
     }
 
     @Test

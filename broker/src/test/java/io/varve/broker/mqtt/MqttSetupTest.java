@@ -15,8 +15,6 @@ import io.varve.metadata.ApplyReply;
 import io.varve.metadata.Controller;
 import io.varve.metadata.MetadataRejection;
 import io.varve.metadata.command.MetadataCommand;
-import io.varve.metadata.image.FeatureRange;
-import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.MqttRoute;
 import io.varve.metadata.image.MqttRouteCodec;
 import io.varve.mqttcoordinator.MqttNode;
@@ -95,14 +93,6 @@ class MqttSetupTest {
     }
 
     @Test
-    void shouldSubmitNothingBelowTheFeatureLevel() {
-        image.plus(new FeatureRecord(FeatureRange.MQTT - 1));
-
-        assertThatThrownBy(setup.ready()::join).hasMessageContaining("needs level 7");
-        assertThat(commands).isZero();
-    }
-
-    @Test
     void shouldRefuseDevicesWhileTheWriteOfAShardWouldNotFit() {
         assertThatThrownBy(setup(MIB - 1).ready()::join).hasMessageContaining("max.batch.bytes is 1,048,575 bytes");
 
@@ -114,14 +104,9 @@ class MqttSetupTest {
     }
 
     @Test
-    void shouldLetTheDefaultTopicTakeLargePacketsOnlyAfterTheUpgrade() {
+    void shouldLetTheDefaultTopicTakeLargePackets() {
         MqttSetup roomy = setup(8 * MIB);
-        image.plus(new FeatureRecord(FeatureRange.MEMORY_BOUNDS - 1));
-        roomy.ready().join();
-        assertThat(image.get().topic("mqtt").orElseThrow().configs()).doesNotContainKey("max.message.bytes");
-        assertThat(MqttViews.of(image.get(), 2_000_000).packetBytes()).isEqualTo(1_000_000);
 
-        image.plus(new FeatureRecord(FeatureRange.MEMORY_BOUNDS));
         roomy.ready().join();
         assertThat(image.get().topic("mqtt").orElseThrow().configs()).containsEntry("max.message.bytes", "2048576");
         assertThat(MqttViews.of(image.get(), 2_000_000).packetBytes()).isEqualTo(2_000_000);
@@ -140,14 +125,11 @@ class MqttSetupTest {
     }
 
     @Test
-    void shouldAddARouteWithPublisherOrderOnlyAfterTheUpgrade() {
-        image.topic("plant").plus(new FeatureRecord(FeatureRange.MEMORY_BOUNDS - 1));
+    void shouldAddARouteWithPublisherOrder() {
+        image.topic("plant");
         var route = new MqttRoute(
                 "spBv1.0/#", TestImage.topicId("plant"), "plant", MqttRoute.Direction.BOTH, List.of(), true);
-        assertThatThrownBy(controller.addMqttRoute(route)::join).hasMessageContaining("needs level 9");
-        assertThat(commands).isZero();
 
-        image.plus(new FeatureRecord(FeatureRange.MEMORY_BOUNDS));
         controller.addMqttRoute(route).join();
         assertThat(MqttRouteCodec.route(MqttRouteCodec.route(routes().get(0)))).isEqualTo(route);
         assertThat(MqttViews.of(image.get()).routes().list().get(0).publisherOrder())

@@ -17,8 +17,6 @@ import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.fixture.TestProducer;
 import io.varve.broker.security.Caller;
-import io.varve.metadata.image.FeatureRange;
-import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Acks;
 import io.varve.proto.v1.Error;
@@ -365,14 +363,5 @@ class PublishTest {
         assertThat(refusal(() -> send(alice, keyed(open(NAME), "w"))).getReason())
                 .isEqualTo(ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED);
         assertThat(delayed).isNotDone();
-    }
-
-    @Test
-    void shouldWaitForTheFeatureLevel() {
-        ByteString token = open(NAME);
-        node.image.plus(new FeatureRecord(FeatureRange.PUB_SUB - 1));
-
-        assertThat(refusal(() -> send(alice, keyed(token, "v"))).getReason())
-                .isEqualTo(ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION);
     }
 }

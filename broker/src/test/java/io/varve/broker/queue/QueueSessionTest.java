@@ -14,7 +14,6 @@ import static io.varve.proto.v1.ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEED
 import static io.varve.proto.v1.ErrorReason.ERROR_REASON_TOPIC_AUTHORIZATION_FAILED;
 import static io.varve.proto.v1.ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_ID;
 import static io.varve.proto.v1.ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION;
-import static io.varve.proto.v1.ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION;
 import static io.varve.proto.v1.Operation.OPERATION_READ;
 import static io.varve.proto.v1.Resource.RESOURCE_GROUP;
 import static io.varve.proto.v1.Resource.RESOURCE_TOPIC;
@@ -25,10 +24,8 @@ import io.varve.broker.fixture.TestImage;
 import io.varve.broker.queue.TestWorker.Taken;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.EntityType;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.MetadataRecord.EntityConfigRecord;
-import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRemovedRecord;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.QueueStart;
@@ -135,7 +132,7 @@ class QueueSessionTest extends QueueFixture {
     }
 
     @Test
-    void shouldRefuseBadNamesInternalTopicsAndOldClusters() {
+    void shouldRefuseBadNamesAndInternalTopics() {
         start();
         QueueSession session = session(Caller.cluster(), QUEUE).session;
 
@@ -143,8 +140,6 @@ class QueueSessionTest extends QueueFixture {
         assertThat(refused(() -> session.attach(TOPIC, 7))).isEqualTo(ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION);
         assertThat(refused(() -> session.attach(TestImage.topicId(QueueStates.TOPIC.name()), 0)))
                 .isEqualTo(ERROR_REASON_INVALID_TOPIC_EXCEPTION);
-        node.image.plus(new FeatureRecord(FeatureRange.QUEUES - 1));
-        assertThat(refused(() -> session(Caller.cluster(), QUEUE))).isEqualTo(ERROR_REASON_UNSUPPORTED_VERSION);
     }
 
     @Test

@@ -25,7 +25,7 @@ class StateExportsTest {
     private final TestSecurity security = new TestSecurity(image);
 
     private final ClusterState state = new ClusterState(() -> "id", () -> 0, BackupKey.NONE);
-    private final StateExports exports = new StateExports(state, image, () -> false);
+    private final StateExports exports = new StateExports(state, () -> false);
 
     private record Empty(String name, Stage stage) implements StateKind {
         @Override

@@ -11,8 +11,6 @@ import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.fixture.TestImage;
 import io.varve.broker.fixture.TestProducer;
 import io.varve.broker.security.Caller;
-import io.varve.metadata.image.FeatureRange;
-import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.proto.internal.v1.ForwardTransactionCallRequest;
 import io.varve.proto.internal.v1.ForwardTransactionCallResponse;
 import io.varve.proto.v1.AbortHangingTransactionRequest;
@@ -63,7 +61,7 @@ class TransactionOperationsTest {
     }
 
     @Test
-    void shouldCreateItsTopicOnlyForAProducerAndOnlyFromItsFeatureLevel() {
+    void shouldCreateItsTopicOnlyForAProducer() {
         try (TestBroker node = new TestBroker()) {
             TransactionOperations transactions = node.broker.transactions();
             assertThat(describe(node, NODE, "a").getError().getReason())
@@ -75,12 +73,9 @@ class TransactionOperationsTest {
             assertThat(refusal(() -> transactions.initTransactions(NODE, init("")))
                             .getReason())
                     .isEqualTo(ErrorReason.ERROR_REASON_INVALID_REQUEST);
-            node.image.plus(new FeatureRecord(FeatureRange.TRANSACTIONS - 1));
-            assertThat(refusal(() -> transactions.findCoordinator(NODE, "a")).getHint())
-                    .contains("varve cluster upgrade");
+
             assertThat(node.commands).isEmpty();
 
-            node.image.plus(new FeatureRecord(FeatureRange.TRANSACTIONS));
             assertThat(transactions.findCoordinator(NODE, "a").join()).isEqualTo(1);
             assertThat(node.image.get().topic("__transactions").orElseThrow().internal())
                     .isTrue();

@@ -10,7 +10,6 @@ import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
-import io.varve.client.Admin;
 import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.Quota;
 import io.varve.proto.v1.SetQuotaRequest;
@@ -39,8 +38,6 @@ import picocli.CommandLine.TypeConversionException;
             "  varve quota set billing --produce none --consume none"
         })
 final class QuotaSet extends ClientCommand {
-    /** The feature level that has client ids, request quotas and mutation quotas. */
-    private static final int ALL_QUOTAS_LEVEL = 9;
 
     @Parameters(
             arity = "0..1",
@@ -91,9 +88,7 @@ final class QuotaSet extends ClientCommand {
         needs.cluster("alter-configs");
         Quota.Builder quota = requested();
         AdminCalls calls = connect();
-        if (clientId != null || requests != null || mutations != null) {
-            requireLevel(calls);
-        }
+
         AclInput input = AclInput.of(calls);
         if (principalName != null) {
             boolean removes = quota.getProduceBytesPerSecond() == 0
@@ -134,17 +129,6 @@ final class QuotaSet extends ClientCommand {
         Optional.ofNullable(requests).ifPresent(quota::setRequestPercentage);
         Optional.ofNullable(mutations).ifPresent(quota::setControllerMutationRate);
         return quota;
-    }
-
-    /** A node of an older release would ignore the client id, and change the quota of the whole principal. */
-    private static void requireLevel(AdminCalls calls) {
-        int level = calls.admin(Admin::serverInfo).featureLevel();
-        if (level < ALL_QUOTAS_LEVEL) {
-            throw CommandFailure.usage(
-                    "the cluster is at feature level " + level + ", but --client-id, --request-percentage and"
-                            + " --mutation-rate need level " + ALL_QUOTAS_LEVEL,
-                    "when every node runs the new release, run varve cluster upgrade");
-        }
     }
 
     private static boolean isStored(AdminCalls calls, String principal) {

@@ -16,7 +16,6 @@ import io.varve.grpc.call.CallInterceptor;
 import io.varve.metadata.access.ClientPrincipal;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.metadata.command.CommandBody;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
 import io.varve.node.bootstrap.PartitionsStep.ChangeNotifier;
@@ -177,15 +176,12 @@ final class AccessStep implements NodeStep {
             health.clear(COMPONENT);
             return;
         }
-        CompletableFuture<Void> submitted = metadata.source().image().featureLevel() < FeatureRange.ACCESS
-                ? CompletableFuture.completedFuture(null)
-                : controller
-                        .controller()
-                        .by(ClientPrincipal.CLUSTER)
-                        .change(next.get())
-                        .thenRun(() -> control()
-                                .audit()
-                                .changed(Caller.cluster(), next.get().toString()));
+        CompletableFuture<Void> submitted = controller
+                .controller()
+                .by(ClientPrincipal.CLUSTER)
+                .change(next.get())
+                .thenRun(() ->
+                        control().audit().changed(Caller.cluster(), next.get().toString()));
         // The next attempt checks the image instead of this result, because another node may have made the change
         // first.
         var unused = submitted.whenComplete((done, failure) -> later(() -> setUp(initial), SETUP_RETRY_MILLIS));

@@ -3,8 +3,6 @@ package io.varve.node.bootstrap;
 
 import io.varve.loop.Loop;
 import io.varve.loop.LoopThread;
-import io.varve.metadata.image.FeatureRange;
-import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
 import io.varve.node.clock.ClockFiles;
@@ -81,16 +79,9 @@ final class ClockStep implements NodeStep, ClockLoop.Host {
         });
     }
 
-    /** An image without this process's registration may be an old one, of a lower feature level. */
     @Override
     public Set<Integer> voters() {
-        MetadataImage image = base.image();
-        if (image.index() < base.registration().broker().brokerEpoch()) {
-            return Set.of();
-        }
-        return image.featureLevel() < FeatureRange.CLUSTER_TIME // K2
-                ? Set.of(base.nodeId())
-                : base.metadata().known().nodes();
+        return base.metadata().known().nodes();
     }
 
     @Override

@@ -65,10 +65,7 @@ public final class InitialSecurity {
      * would lock its users out, and ignoring them would leave it open.
      */
     static void requireChosenMode(NodeConfig config, MetadataImage image) throws StartFailure {
-        // A new cluster is below ACCESS until all voters have registered, and then at the newest level.
-        boolean isUpgraded =
-                image.featureLevel() >= FeatureRange.ACCESS && image.featureLevel() < FeatureRange.SAFE_DEFAULTS;
-        if (isUpgraded
+        if (image.featureLevel() < FeatureRange.SAFE_DEFAULTS
                 && config.security().isOn()
                 && config.security().initialAclMode() == null
                 && !image.security().isDecided()

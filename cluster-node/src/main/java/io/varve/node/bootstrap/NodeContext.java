@@ -59,7 +59,7 @@ final class NodeContext implements FeatureContext {
         this.health = health;
         this.writer = new PartitionWriter(
                 disk,
-                base.config().memory().baseBatchBytes(),
+                base.config().memory().maxBatchBytes(),
                 BufferPool.DEFAULT,
                 base.threads().clock(),
                 base.threads().pace()::committed);

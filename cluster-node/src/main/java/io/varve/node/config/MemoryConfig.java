@@ -7,8 +7,8 @@ package io.varve.node.config;
  * @param chunkBudgetBytes batches received and not yet acknowledged
  * @param readBudgetBytes batches read and not yet taken by a socket
  * @param tailCacheBytes the newest batches of all partitions, kept for readers at the tail
- * @param maxBatchBytes the largest batch that any topic may allow, from feature level 13
- * @param baseBatchBytes the same below that level, and for MQTT and internal topics; its default does not depend on the memory
+ * @param maxBatchBytes the largest batch that any topic may allow
+ * @param baseBatchBytes the same for MQTT and internal topics; its default does not depend on the memory
  * @param queuePendingBytes the heap for the unfinished records of queues
  * @param stateBytes the heap for all stored state
  */

@@ -55,7 +55,7 @@ final class MemoryKeys {
                     MemoryPlan.BATCH_BYTES_MAX,
                     "The size of the largest record batch that the node accepts from clients. A topic's"
                             + " max.message.bytes cannot exceed the lowest value among the nodes. Unless you set it,"
-                            + " the limit is 8MiB below feature level 13, and for MQTT and internal topics.")
+                            + " the limit is 8MiB for MQTT and internal topics.")
             .withDefaultNote("1/32 of the direct memory, from 8MiB to 64MiB");
     static final SettingKey<Long> QUEUE_PENDING = bytes(
                     "queue.pending.bytes",

@@ -119,11 +119,9 @@ public interface FeatureContext {
         return new InternalTopic(coordinator, nodeId(), this::image, FeatureContext::log);
     }
 
-    /** @param featureLevel the level that every node must support before the topic is created */
-    default InternalTopicCreator creator(CoordinatorTopic topic, int featureLevel) {
+    default InternalTopicCreator creator(CoordinatorTopic topic) {
         return new InternalTopicCreator(
                 topic,
-                featureLevel,
                 this::image,
                 controller(),
                 config().quorum().voters().size(),

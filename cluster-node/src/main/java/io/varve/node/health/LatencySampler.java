@@ -2,7 +2,6 @@
 package io.varve.node.health;
 
 import io.varve.metadata.LatencyReport;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import java.time.Duration;
 import java.util.Comparator;
@@ -77,7 +76,7 @@ public final class LatencySampler {
 
     /** Takes one sample of everything, unless the cluster has no use for it. */
     public synchronized void sample(MetadataImage image) {
-        if (image.featureLevel() < FeatureRange.SLOW_NODES || image.brokers().size() < 2) {
+        if (image.brokers().size() < 2) {
             report = Optional.empty();
             return;
         }

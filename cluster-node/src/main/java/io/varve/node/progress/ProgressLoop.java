@@ -4,7 +4,6 @@ package io.varve.node.progress;
 import io.varve.loop.Loop;
 import io.varve.metadata.MetadataQuorum;
 import io.varve.metadata.MetadataSource;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.progress.Backlog;
 import io.varve.metadata.progress.LocalWaits;
@@ -112,9 +111,7 @@ public final class ProgressLoop implements AutoCloseable {
         MetadataImage image = metadata.image();
         long now = loop.nowNanos();
         if (monitor == null) {
-            if (image.featureLevel() < FeatureRange.STALLS
-                    || image.brokers().size() < 2
-                    || session.brokerEpoch() == 0) {
+            if (image.brokers().size() < 2 || session.brokerEpoch() == 0) {
                 return;
             }
             monitor = new ProgressMonitor(settings, now);

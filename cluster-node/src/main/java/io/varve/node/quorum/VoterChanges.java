@@ -24,7 +24,6 @@ import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.controller.DialResult;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataError;
-import io.varve.metadata.machine.FeatureLevels;
 import io.varve.node.config.HostPort;
 import io.varve.node.control.NodeDialler;
 import io.varve.node.peer.PeerChannels;
@@ -196,7 +195,7 @@ public final class VoterChanges {
 
         private void step(ChangeRequest wanted) throws InterruptedException {
             VoterSet now = quorum.voters();
-            refuse(FeatureLevels.refusal(quorum.image()).or(() -> VoterPlan.refusal(wanted, now)));
+            refuse(VoterPlan.refusal(wanted, now));
             Optional<Voter> newcomer = wanted.add() == 0 ? Optional.empty() : Optional.of(grant(wanted.add(), now));
             String leader = now.on(self).map(Voter::name).orElse("");
             Step next = VoterPlan.next(wanted, new View(now, leader, reachable(now), newcomer));

@@ -5,7 +5,6 @@ import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.varve.metadata.VoterSet;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.node.peer.PeerChannels;
 import io.varve.node.peer.PeerChannels.Use;
@@ -49,14 +48,9 @@ final class VoterSetQueries {
                         }));
     }
 
-    /**
-     * Returns the voter set at the image's last entry or later, or empty if no voter that has applied the entry responds. Returns
-     * {@link VoterSet#NONE} at a feature level that allows no voter changes.
-     */
+    /** Returns the voter set at the image's last entry or later, or empty if no voter that has applied the entry responds. */
     static Optional<VoterSet> votersAt(MetadataImage image, List<Integer> voters, PeerChannels channels) {
-        if (image.featureLevel() < FeatureRange.MOVES) {
-            return Optional.of(VoterSet.NONE);
-        }
+
         for (int voter : voters) {
             Optional<ManagedChannel> channel = channels.channel(voter, Use.CALLS);
             if (channel.isEmpty()) {

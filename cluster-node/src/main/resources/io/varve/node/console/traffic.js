@@ -116,7 +116,7 @@ export function gaps({ error, missingNodes, fullNodes }) {
     ids.length > 0 &&
     h("p", { class: "quiet" }, `The history of node${ids.length > 1 ? "s" : ""} ${ids.join(", ")} ${why}.`);
   return [
-    note(missingNodes, "is not included (down, not responding, or the cluster is below feature level 8)"),
+    note(missingNodes, "is not included (down or not responding)"),
     note(fullNodes, "is at its size limit, and omits some topics or groups"),
   ];
 }

@@ -83,7 +83,7 @@ class InitialSecurityTest {
             14 | OFF  | security: on                            | false
             14 | used | security: open                          | false
             15 | used | security: on                            | false
-            1  | new  | security: on                            | false
+            14 | new  | security: on                            | false
             """)
     void shouldAskBeforeItChangesTheAccessToAnUpgradedCluster(int level, String cluster, String settings, boolean asks)
             throws ConfigException {

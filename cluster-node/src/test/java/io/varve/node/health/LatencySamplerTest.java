@@ -9,7 +9,6 @@ import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord.BrokerRecord;
-import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,10 +21,8 @@ class LatencySamplerTest {
     private static final long SECOND = 1_000_000_000L;
 
     private final List<CompletableFuture<Void>> flushes = new ArrayList<>();
-    private MetadataImage image = MetadataImage.EMPTY
-            .plus(new FeatureRecord(FeatureRange.SLOW_NODES))
-            .plus(node(1))
-            .plus(node(2));
+    private MetadataImage image = MetadataImage.EMPTY.plus(node(1)).plus(node(2));
+
     private Map<Integer, Long> roundTrips = Map.of(2, 7L);
     private long now;
     private final LatencySampler sampler =
@@ -82,12 +79,5 @@ class LatencySamplerTest {
         assertThat(sample(11, 1).orElseThrow().links()).containsExactly(new LatencyReport.Link(2, new Quantiles(7, 7)));
         roundTrips = Map.of();
         assertThat(sample(2, 1).orElseThrow().links()).isEmpty();
-    }
-
-    @Test
-    void shouldNotProbeBelowItsFeatureLevel() {
-        image = image.plus(new FeatureRecord(FeatureRange.SLOW_NODES - 1));
-        assertThat(sample(20, 1)).isEmpty();
-        assertThat(flushes).isEmpty();
     }
 }

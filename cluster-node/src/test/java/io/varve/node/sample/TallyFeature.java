@@ -18,7 +18,6 @@ import io.varve.coordinator.core.TopicsChange;
 import io.varve.coordinator.core.TopicsView;
 import io.varve.grpc.call.ServiceBinder;
 import io.varve.loop.LoopThread;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.node.config.FeatureSettings;
 import io.varve.node.config.SettingKey;
 import io.varve.node.feature.Feature;
@@ -67,7 +66,7 @@ public final class TallyFeature implements Feature.WithTopic {
                 error -> {},
                 FeatureContext::failed);
         topic = node.topic(coordinator);
-        creator = node.creator(TOPIC, FeatureRange.GROUPS);
+        creator = node.creator(TOPIC);
         Gauge.builder("tally.marks", marks::get).register(node.metrics().registry());
         node.every("checking the tally", Duration.ofMillis(20), () -> {
             if (marks.get() > 0) {

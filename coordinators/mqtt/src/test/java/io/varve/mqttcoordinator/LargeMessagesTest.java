@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.mqttcoordinator.device.ReasonCodes;
 import io.varve.mqttcoordinator.link.MqttLimits;
+import io.varve.mqttcoordinator.link.MqttView;
 import io.varve.proto.internal.v1.LinkMessage;
 import java.util.ArrayList;
 import java.util.List;
@@ -98,12 +99,12 @@ class LargeMessagesTest {
     @Test
     void shouldAppendNothingThatTheDispatcherWouldNotDeliver() {
         hub.subscribe("#", 1);
-        cluster.setUpgraded(false);
+        cluster.limitPackets(MqttView.PACKET_BYTES_MIN);
         publisher.publish(message("camera", "x".repeat(2_000_000), 1));
         cluster.run(2000);
         assertThat(cluster.loggedPayloads()).isEmpty();
 
-        cluster.setUpgraded(true);
+        cluster.limitPackets(6_000_000);
         cluster.run(2000);
         assertThat(payloadSizes()).containsExactly(2_000_000);
     }

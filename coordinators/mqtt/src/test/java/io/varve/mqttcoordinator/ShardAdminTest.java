@@ -38,7 +38,6 @@ class ShardAdminTest {
             Collections.nCopies(TestCluster.NODES, MqttView.Leader.NONE),
             Routes.NONE,
             Map.of(),
-            true,
             MqttView.PACKET_BYTES_MIN,
             TopicOrigins.NONE);
 

@@ -56,7 +56,6 @@ class StaleRequestsTest {
                 List.of(new Leader(1, 5)),
                 TestCluster.ROUTES,
                 Map.of(TestCluster.TOPIC, List.of(new Leader(0, 1))),
-                true,
                 MqttView.PACKET_BYTES_MIN,
                 TopicOrigins.NONE));
     }

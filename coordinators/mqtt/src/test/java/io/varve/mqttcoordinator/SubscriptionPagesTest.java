@@ -4,11 +4,7 @@ package io.varve.mqttcoordinator;
 import static io.varve.mqttcoordinator.TestDevice.message;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.InvalidProtocolBufferException;
-import io.varve.mqttcoordinator.device.ReasonCodes;
 import io.varve.mqttcoordinator.link.MqttStatus;
-import io.varve.proto.coordinator.v1.MqttRecord;
-import io.varve.record.LogRecord;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -60,24 +56,6 @@ class SubscriptionPagesTest {
         hub.connectTo(2).subscribe("new", 1);
         failOver();
         assertThat(cluster.sum(MqttStatus::subscriptions)).isEqualTo(1);
-    }
-
-    @Test
-    void shouldWriteOnlyVersionOneBeforeTheUpgradeAndExtendThatSessionAfterIt() throws InvalidProtocolBufferException {
-        cluster.setUpgraded(false);
-        assertThat(hub.subscribeAll(names(0, 1500), 1)).containsOnly(1);
-        assertThat(hub.subscribeAll(names(1500, 4000), 1)).containsOnly(ReasonCodes.QUOTA_EXCEEDED);
-        for (MemoryPartition shard : cluster.shards) {
-            for (LogRecord record : shard.records()) {
-                assertThat(MqttRecord.parseFrom(record.value()).getVersion()).isEqualTo(1);
-            }
-        }
-
-        cluster.setUpgraded(true);
-        failOver();
-        assertThat(hub.subscribeAll(names(1500, 4000), 1)).containsOnly(1);
-        failOver();
-        assertThat(cluster.sum(MqttStatus::subscriptions)).isEqualTo(4000);
     }
 
     @ParameterizedTest

@@ -56,6 +56,8 @@ final class TestCluster {
     /** The batches of all topics are only as large as this packet size requires. */
     final int packetBytes;
 
+    private int allowedPacketBytes;
+
     final List<MemoryPartition> shards = IntStream.range(0, NODES)
             .mapToObj(node -> new MemoryPartition(this, node))
             .toList();
@@ -110,7 +112,7 @@ final class TestCluster {
     private final ManualLoop[] loops = new ManualLoop[NODES];
     private final Deque<Runnable> nextStep = new ArrayDeque<>();
     private Routes routes = ROUTES;
-    private boolean upgraded = true;
+
     private TopicOrigins origins = new TopicOrigins(Map.of(TOPIC, "mqtt"), Map.of(), List.of());
     private long nowMillis;
 
@@ -124,6 +126,7 @@ final class TestCluster {
 
     TestCluster(long seed, MqttLimits limits, int packetBytes) {
         this.packetBytes = packetBytes;
+        this.allowedPacketBytes = packetBytes;
         this.limits = limits;
         random = new Random(seed);
         IntStream.range(0, NODES).forEach(this::start);
@@ -238,19 +241,14 @@ final class TestCluster {
         publishView();
     }
 
-    void setUpgraded(boolean next) {
-        upgraded = next;
+    void limitPackets(int bytes) {
+        allowedPacketBytes = bytes;
         publishView();
     }
 
     private void publishView() {
-        MqttView view = new MqttView(
-                leaders(shards),
-                routes,
-                Map.of(TOPIC, leaders(data)),
-                upgraded,
-                upgraded ? packetBytes : MqttView.PACKET_BYTES_MIN,
-                origins);
+        MqttView view =
+                new MqttView(leaders(shards), routes, Map.of(TOPIC, leaders(data)), allowedPacketBytes, origins);
         IntStream.range(0, NODES).filter(node -> node != staleNode).forEach(node -> nodes[node].viewChanged(view));
     }
 

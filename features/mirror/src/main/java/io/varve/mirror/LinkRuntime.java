@@ -83,7 +83,7 @@ final class LinkRuntime {
         static Limits of(Broker broker) {
             var image = broker.image().get();
             return new Limits(
-                    BatchLimit.own(image, broker.node()).bytes(),
+                    BatchLimit.own(broker.node()).bytes(),
                     BatchLimit.smallest(image, broker.node()).bytes());
         }
     }

@@ -15,7 +15,6 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.SchemaTopic;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.image.TopicMode;
-import io.varve.metadata.machine.FeatureLevels;
 import io.varve.metadata.topic.SchemaConfigs;
 import io.varve.metadata.topic.TieringConfigs;
 import io.varve.metadata.topic.TopicConfigCatalog;
@@ -216,7 +215,7 @@ public final class TopicChoice {
     }
 
     private CompletableFuture<Void> create(String name, Map<String, String> role) {
-        requireLevel();
+
         Map<String, String> configs = new TreeMap<>(role);
         configs.put(TopicConfigCatalog.CLEANUP_POLICY, "compact");
         configs.put(TopicConfigCatalog.SEGMENT_BYTES, Integer.toString(InternalTopicCreator.SEGMENT_BYTES));
@@ -225,14 +224,10 @@ public final class TopicChoice {
     }
 
     private CompletableFuture<Void> alter(String name, Map<String, String> configs) {
-        requireLevel();
+
         SortedMap<String, Optional<String>> changes = new TreeMap<>();
         configs.forEach((key, value) -> changes.put(key, Optional.of(value)));
         return controller.alterConfigs(name, changes, false).thenAccept(TopicChoice::check);
-    }
-
-    private void requireLevel() {
-        FeatureLevels.schemaRefusal(image.get()).ifPresent(TopicChoice::refuse);
     }
 
     /** Several requests may create the topic at once. */

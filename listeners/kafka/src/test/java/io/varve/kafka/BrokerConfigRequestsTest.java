@@ -4,8 +4,6 @@ package io.varve.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.varve.metadata.image.FeatureRange;
-import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.PartitionImage.Move;
 import io.varve.metadata.image.TopicImage;
 import java.util.List;
@@ -79,9 +77,6 @@ class BrokerConfigRequestsTest {
         assertThatThrownBy(() -> alter(NODE, "num.partitions", "2", OpType.SET))
                 .hasMessageContaining("set it for the cluster");
         assertThatThrownBy(() -> alter(NODE, RATE, "fast", OpType.SET)).hasMessageContaining("'fast' is not a size");
-        listener.node.image.plus(new FeatureRecord(FeatureRange.ENTITY_CONFIGS - 1));
-        assertThatThrownBy(() -> alter(NODE, RATE, "1", OpType.SET)).hasMessageContaining("varve cluster upgrade");
-        alter(NODE, RATE, "", OpType.DELETE);
 
         assertThat(listener.node.commands).isEmpty();
     }

@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.broker.security.Caller;
 import io.varve.metadata.access.ClientPrincipal;
-import io.varve.metadata.image.FeatureRange;
-import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import java.io.IOException;
@@ -107,15 +105,6 @@ class ShareMembershipTest {
         assertThat(error(beat(-2))).isEqualTo(Errors.INVALID_REQUEST);
         assertThat(error(joining().setMemberId(""))).isEqualTo(Errors.INVALID_REQUEST);
         assertThat(error(joining().setGroupId("g".repeat(256)))).isEqualTo(Errors.INVALID_GROUP_ID);
-    }
-
-    @Test
-    void shouldNameTheUpgradeBelowTheFeatureLevelOfQueues() throws IOException {
-        listener.node.image.plus(new FeatureRecord(FeatureRange.QUEUES - 1));
-        var refusal = send(joining());
-
-        assertThat(Errors.forCode(refusal.errorCode())).isEqualTo(Errors.INVALID_REQUEST);
-        assertThat(refusal.errorMessage()).contains("level 6", "varve cluster upgrade");
     }
 
     private void configure(Map<String, String> configs) {

@@ -204,7 +204,7 @@ class DeviceBoundsTest {
         byte[] packet = Packets.bytes("32['a' 0001" + "00".repeat(2_000_000 - 9) + "]");
         node.sessions.packetBytes = 1_000_000;
         node.connect(CONNECT_3).send(Arrays.copyOf(packet, 10)).expectSilentEnd();
-        assertThat(node.limitsReached).singleElement().asString().contains("1.9 MiB", "976.6 KiB", "feature level 9");
+        assertThat(node.limitsReached).singleElement().asString().contains("1.9 MiB", "976.6 KiB", "max.message.bytes");
 
         node.sessions.packetBytes = 8_000_000;
         node.connect(CONNECT_3).send(packet).expect("40[0001]");

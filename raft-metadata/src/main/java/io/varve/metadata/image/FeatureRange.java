@@ -38,12 +38,6 @@ public record FeatureRange(int min, int max) {
     /** From this level on, the metadata marks slow nodes, and nodes use the peer messages that came with that release. */
     public static final int SLOW_NODES = 8;
 
-    /** A node whose software supports this level serves consumers as a follower, whatever the cluster's level is. */
-    public static final int FOLLOWER_READS = 8;
-
-    /** From this level on, nodes ask each other for their history. */
-    public static final int HISTORY = 8;
-
     /**
      * From this level on, the controller validates new partitions against the memory of the nodes, and a lack of memory is a health problem. MQTT
      * gains pages of subscriptions, packets above 1,000,000 bytes, reservations for retained messages, and routes with publisher order.
@@ -55,9 +49,6 @@ public record FeatureRange(int min, int max) {
 
     /** From this level on, the metadata records which partitions an operator placed, and the cluster can heal itself (P59). */
     public static final int HEALING = 9;
-
-    /** From this level on, the state of queues may contain bitmaps, which have format version 2 (Q23). */
-    public static final int QUEUE_BITMAPS = 9;
 
     /** From this level on, the metadata stores the configs of the cluster, of roles, of client quotas and of prefixes of topic names. */
     public static final int ENTITY_CONFIGS = 9;
@@ -77,26 +68,14 @@ public record FeatureRange(int min, int max) {
     /** From this level on, a topic config selects how leaders check the records in clients' batches. */
     public static final int RECORD_CHECKS = 13;
 
-    /** From this level on, the default size limit of batches follows the memory of the nodes. */
-    public static final int LARGE_BATCHES = 13;
-
     /** Backups and links of the whole cluster, and consistent restore points. */
     public static final int CLUSTER_COPIES = 13;
-
-    /** From this level on, leaders check the batches of publishers (P70), and serve the peer calls of {@code PubSubService}. */
-    public static final int PUB_SUB = 13;
 
     /** From this level on, followers with a full disk keep their sessions, and leaderships move away from a full node (H14, H17). */
     public static final int FULL_DISKS = 14;
 
     /** From this level on, replicas with holes stay in service, and are patched from other copies (H1 to H13). */
     public static final int REPAIR = 14;
-
-    /** From this level on, every node obeys the cluster config {@code delete.topic.enable}. */
-    public static final int DELETION_SWITCH = 14;
-
-    /** From this level on, nodes take the time from a majority of the voters' clocks (K2). */
-    public static final int CLUSTER_TIME = 14;
 
     /** From this level on, a reassignment in progress follows a change of Kafka's throttle configs. */
     public static final int LIVE_THROTTLES = 14;

@@ -85,33 +85,8 @@ public final class FeatureLevels {
         return new CommandResult.Done();
     }
 
-    /** Returns why the cluster cannot have a schema registry yet; empty if it can. */
-    public static Optional<MetadataError> schemaRefusal(MetadataImage image) {
-        return below(image, FeatureRange.SCHEMAS);
-    }
-
     private static boolean names(ChangeRules acls, Predicate<AclEntry> kind) {
         return Stream.concat(acls.added().stream(), acls.removed().stream()).anyMatch(kind);
-    }
-
-    /** Returns why the cluster cannot have mirror links or read-only topics yet; empty if it can. */
-    public static Optional<MetadataError> mirrorRefusal(MetadataImage image) {
-        return below(image, FeatureRange.MIRRORING);
-    }
-
-    /** Returns why the cluster cannot serve MQTT yet; empty if it can. */
-    public static Optional<MetadataError> mqttRefusal(MetadataImage image) {
-        return below(image, FeatureRange.MQTT);
-    }
-
-    /** Returns why the cluster cannot use the features of {@link FeatureRange#MOVES} yet; empty if it can. */
-    public static Optional<MetadataError> refusal(MetadataImage image) {
-        return below(image, FeatureRange.MOVES);
-    }
-
-    /** Returns why the cluster cannot have queues yet (Q23); empty if it can. */
-    public static Optional<MetadataError> queueRefusal(MetadataImage image) {
-        return below(image, FeatureRange.QUEUES);
     }
 
     /**

@@ -305,7 +305,11 @@ public final class SecurityCommands {
     }
 
     /** Returns why this ACL is invalid (S2), or empty if it is valid. */
-    public static Optional<MetadataError> problem(AclEntry acl, int featureLevel) {
+    public static Optional<MetadataError> problem(AclEntry acl) {
+        return problem(acl, FeatureRange.BASELINE);
+    }
+
+    private static Optional<MetadataError> problem(AclEntry acl, int featureLevel) {
         boolean isRole = isPrincipal(AclWords.ROLE, acl.principal());
         if (isRole && featureLevel < FeatureRange.ENTITY_CONFIGS) {
             return bad(

@@ -100,7 +100,7 @@ class TopicConfigReferenceTest {
     private static final String GROUP_INTRODUCTION = """
             # Queue configs
 
-            This page lists every config that a queue can have. They need [feature level %d](feature-levels.md).
+            This page lists every config that a queue can have.
             A queue is a share group, so Kafka's tools show and change the same configs:
 
             ```
@@ -116,7 +116,7 @@ class TopicConfigReferenceTest {
             keeps the default delivery limit.
 
             ## Configs
-            """.formatted(FeatureRange.QUEUES, GroupConfigCatalog.MAX_GROUPS);
+            """.formatted(GroupConfigCatalog.MAX_GROUPS);
 
     @Test
     void shouldMatchTheReferencePageOfQueues() {

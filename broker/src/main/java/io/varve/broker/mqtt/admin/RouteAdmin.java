@@ -11,7 +11,6 @@ import io.varve.broker.security.Caller;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MqttRoute;
 import io.varve.metadata.image.TopicImage;
-import io.varve.metadata.machine.FeatureLevels;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.v1.AddMqttRouteRequest;
 import io.varve.proto.v1.AddMqttRouteResponse;
@@ -52,9 +51,7 @@ record RouteAdmin(AdminContext context, PartitionQueries offsets, AuditLog audit
             caller.require(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, request.getTopic());
         }
         MetadataImage image = context.image().get();
-        FeatureLevels.mqttRefusal(image).ifPresent(refusal -> {
-            throw new BrokerException(BrokerException.errorOf(refusal, Outcome.OUTCOME_NOT_APPLIED));
-        });
+
         TopicImage topic = image.topic(request.getTopic())
                 .orElseThrow(() ->
                         new BrokerException(AdminErrors.unknownPartition(Optional.empty(), request.getTopic(), 0)));

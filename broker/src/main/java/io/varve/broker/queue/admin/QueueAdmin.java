@@ -167,7 +167,6 @@ public final class QueueAdmin {
         return configs.alter(caller, request.getQueue(), set, unset, request.getValidateOnly());
     }
 
-    /** Below the feature level of queues, the list is empty. */
     public CompletableFuture<ListQueuesResponse> listQueues(Caller caller, ListQueuesRequest request) {
         return onCallThread(caller, () -> descriptions.list(caller));
     }
@@ -253,7 +252,7 @@ public final class QueueAdmin {
     }
 
     private void check(List<String> queues) {
-        QueueRequestChecks.requireFeature(cluster.image());
+
         if (queues.isEmpty() || queues.size() > MAX_ITEMS) {
             throw AdminErrors.invalid(
                     "the request must name 1 to " + MAX_ITEMS + " queues, but names " + queues.size());

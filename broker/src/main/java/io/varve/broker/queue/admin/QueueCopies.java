@@ -8,7 +8,6 @@ import io.varve.broker.checkpoint.OffsetCopy;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.security.Caller;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.proto.v1.DescribeQueuesRequest;
@@ -147,10 +146,9 @@ public final class QueueCopies {
         CompletableFuture<?> configured = configs.isEmpty()
                 ? cluster.groups().requireNoConsumerGroup(queue)
                 : groupConfigs.alter(node(), queue, configs, List.of(), false);
-        boolean canLoad = cluster.image().featureLevel() >= FeatureRange.CLUSTER_COPIES;
+
         var byProgress = copy.changes().stream()
-                .collect(Collectors.partitioningBy(
-                        change -> canLoad && !change.progress().isEmpty()));
+                .collect(Collectors.partitioningBy(change -> !change.progress().isEmpty()));
         List<OffsetCopy.Change> states = byProgress.getOrDefault(true, List.of());
         List<OffsetCopy.Change> starts = byProgress.getOrDefault(false, List.of());
         return (states.isEmpty() ? configured : configured.thenCompose(done -> resets.replace(node(), queue, states)))

@@ -7,7 +7,6 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.DataLoss;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.Uuids;
@@ -34,7 +33,6 @@ record QueueExports(QueueCluster cluster, Caller caller) {
 
     /**
      * Reads all queues at once with equal shares. Those that need more then take what is left, in order, so that an unchanged state gives the same result.
-     * Below the feature level, the results are empty.
      */
     Map<String, CompletableFuture<Map<NamedPartition, Offset>>> read(List<String> queues, long maxBytes) {
         long share = Math.min(QUEUE_BYTES_MAX, maxBytes / Math.max(1, queues.size()));
@@ -66,10 +64,8 @@ record QueueExports(QueueCluster cluster, Caller caller) {
     }
 
     private CompletableFuture<Map<NamedPartition, Offset>> readOne(String queue, long maxBytes) {
-        return cluster.image().featureLevel() < FeatureRange.CLUSTER_COPIES
-                ? CompletableFuture.completedFuture(Map.of())
-                : cluster.retrying(caller, () -> cluster.states().export(queue, maxBytes))
-                        .thenCompose(this::offsets);
+        return cluster.retrying(caller, () -> cluster.states().export(queue, maxBytes))
+                .thenCompose(this::offsets);
     }
 
     private CompletableFuture<Map<NamedPartition, Offset>> offsets(List<StoredQueuePartition> stored) {

@@ -3,22 +3,12 @@ package io.varve.broker.queue.admin;
 
 import io.varve.broker.error.BrokerException;
 import io.varve.metadata.image.GroupConfigCatalog;
-import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
-import io.varve.metadata.machine.FeatureLevels;
 import io.varve.proto.v1.ErrorReason;
-import io.varve.proto.v1.Outcome;
 
 /** The checks that the calls of workers and of administrators share. Each refuses with a {@link BrokerException}. */
 public final class QueueRequestChecks {
     private QueueRequestChecks() {}
-
-    /** Q23. */
-    public static void requireFeature(MetadataImage image) {
-        FeatureLevels.queueRefusal(image).ifPresent(refusal -> {
-            throw new BrokerException(BrokerException.errorOf(refusal, Outcome.OUTCOME_NOT_APPLIED));
-        });
-    }
 
     public static void requireName(String queue) {
         if (queue.isEmpty() || queue.length() > GroupConfigCatalog.MAX_GROUP_ID_LENGTH) {

@@ -11,7 +11,6 @@ import io.varve.broker.peer.LeaderRouter;
 import io.varve.broker.peer.LeaderRouter.Effect;
 import io.varve.broker.peer.LeaderRouter.Route;
 import io.varve.metadata.Controller;
-import io.varve.metadata.machine.FeatureLevels;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.Uuids;
@@ -311,9 +310,7 @@ public final class QueueStateCalls {
 
     /** Precedes every request that can create state for these topics. */
     private CompletableFuture<Void> ready(Stream<ByteString> topicIds) {
-        Optional<Error> refusal = FeatureLevels.queueRefusal(topic.image()) // Q23
-                .map(why -> BrokerException.errorOf(why, Outcome.OUTCOME_NOT_APPLIED))
-                .or(this::batchLimitRefusal);
+        Optional<Error> refusal = batchLimitRefusal();
         if (refusal.isPresent()) {
             return CompletableFuture.failedFuture(new BrokerException(refusal.get()));
         }

@@ -15,7 +15,6 @@ import static org.awaitility.Awaitility.await;
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.queue.QueueSession;
 import io.varve.broker.security.Caller;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord;
@@ -208,7 +207,7 @@ class QueueAdminTest {
         fixture.cluster
                 .broker
                 .groups()
-                .forShareMember(root(), "from-kafka", List.of())
+                .forSubscriber(root(), "from-kafka", List.of())
                 .write("from-kafka", shard -> shard.shares().prepareReset(shareGroup))
                 .join();
         admin.resetOrCreateQueue(root(), resetTo(3).setQueue("from-kafka").build())
@@ -426,18 +425,6 @@ class QueueAdminTest {
         QueueDescription left = fixture.describe(root(), QUEUE);
         assertThat(left.getPartitionsList()).isEmpty();
         assertThat(left.getConfigsList()).isNotEmpty();
-    }
-
-    @Test
-    void shouldRefuseBelowTheFeatureLevelOfQueues() {
-        fixture.node.image.plus(new MetadataRecord.FeatureRecord(FeatureRange.QUEUES - 1));
-
-        assertThat(List.<CompletableFuture<?>>of(
-                        admin.createQueue(root(), creation().build()),
-                        admin.prepareNative(root(), QUEUE),
-                        admin.resetOrCreateQueue(root(), resetTo(0).build())))
-                .extracting(call -> refusal(call).getReason())
-                .containsOnly(ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION);
     }
 
     // ---- why

@@ -20,10 +20,8 @@ import io.varve.broker.queue.QueueSession;
 import io.varve.group.GroupClient;
 import io.varve.group.machine.KafkaCaller;
 import io.varve.metadata.image.DataLoss;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.LossEstimate;
 import io.varve.metadata.image.MetadataRecord.DataLossRecord;
-import io.varve.metadata.image.MetadataRecord.FeatureRecord;
 import io.varve.metadata.image.MetadataRecord.PartitionRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRemoteRecord;
 import io.varve.metadata.image.PartitionImage;
@@ -190,17 +188,6 @@ class QueueCopiesTest {
     }
 
     @Test
-    void shouldCopyOnlyStartOffsetsBelowTheFeatureLevel() {
-        GroupOffsets whole = read(east);
-        List.of(east, west).forEach(one -> one.node.image.plus(new FeatureRecord(FeatureRange.CLUSTER_COPIES - 1)));
-
-        assertThat(read(east).offsets().get(FIRST)).isEqualTo(new GroupOffsets.Offset(0, "", true));
-        assertThat(west.admin.copies().commit(plan(whole, west, 1_002).copy()).join())
-                .isEmpty();
-        assertThat(take(west.worker(), 2)).containsExactly(0L, 1L);
-    }
-
-    @Test
     void shouldNotTrustFinishedRecordsAfterAnUncleanElection() { // Q18
         electUncleanly(1_002);
 
@@ -293,7 +280,7 @@ class QueueCopiesTest {
         west.cluster
                 .broker
                 .groups()
-                .forShareMember(root(), QUEUE, List.of(TOPIC))
+                .forSubscriber(root(), QUEUE, List.of(TOPIC))
                 .write(QUEUE, groups -> groups.shares().heartbeat(member, join))
                 .join();
         assertThat(west.admin

@@ -16,7 +16,6 @@ import io.varve.loop.LoopClock;
 import io.varve.loop.LoopThread;
 import io.varve.memory.StateMemory;
 import io.varve.metadata.Controller;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
@@ -68,7 +67,6 @@ class QueueStateCallsTest {
                 router,
                 new InternalTopicCreator(
                         QueueStates.TOPIC,
-                        FeatureRange.QUEUES,
                         image,
                         new Controller(command -> new CompletableFuture<>(), image, UUID::randomUUID),
                         1,

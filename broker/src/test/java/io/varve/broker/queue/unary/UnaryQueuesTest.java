@@ -12,7 +12,6 @@ import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.fixture.TestProducer;
 import io.varve.broker.security.Caller;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.MetadataRecord;
 import io.varve.proto.Uuids;
@@ -161,8 +160,6 @@ class UnaryQueuesTest {
         assertThat(refused(request().setMaxWaitMs(-1)).getMessage()).startsWith("max_wait_ms");
         assertThat(refused(request().setLockMs(999)).getMessage()).startsWith("lock_ms");
         assertThat(refused(request().setQueue("")).getReason()).isEqualTo(ErrorReason.ERROR_REASON_INVALID_GROUP_ID);
-        here.data.image.plus(new MetadataRecord.FeatureRecord(FeatureRange.QUEUES - 1));
-        assertThat(refused(request()).getReason()).isEqualTo(ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION);
 
         assertThat(here.data.image.get().groupConfigs()).isEmpty();
     }

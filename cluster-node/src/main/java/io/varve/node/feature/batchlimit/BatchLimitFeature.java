@@ -3,7 +3,6 @@ package io.varve.node.feature.batchlimit;
 
 import io.varve.broker.admin.BatchLimit;
 import io.varve.broker.diagnostics.NodeProblems;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
@@ -15,7 +14,7 @@ import java.util.Comparator;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Publishes this node's {@code max.batch.bytes}, raises its default with the feature level, and reports a topic that needs more. <i>Thread-safe.</i> */
+/** Publishes this node's {@code max.batch.bytes} and reports a topic that needs more. <i>Thread-safe.</i> */
 public final class BatchLimitFeature implements Feature {
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
 
@@ -49,10 +48,6 @@ public final class BatchLimitFeature implements Feature {
     @Override
     public synchronized void imageChanged() {
         MetadataImage image = node.image();
-        // Below the level, a follower may run a release that refuses larger peer messages.
-        if (image.featureLevel() >= FeatureRange.LARGE_BATCHES) {
-            node.writer().limitBatches(limit.bytes());
-        }
         if (!isStopped && publication.isDone()) {
             publication = limit.publication(image)
                     .map(node.controller()::alterEntityConfigs)
@@ -60,11 +55,9 @@ public final class BatchLimitFeature implements Feature {
         }
     }
 
-    /** Names the node's topic that exceeds its limit the most. It is empty below the level, because older nodes would report it as a problem. */
+    /** Names the node's topic that exceeds its limit the most. */
     private static Optional<String> warning(MetadataImage image, BatchLimit limit) {
-        if (image.featureLevel() < FeatureRange.LARGE_BATCHES) {
-            return Optional.empty();
-        }
+
         return image.topics().all().stream()
                 .filter(topic -> !topic.internal() && allowedBytes(topic) > limit.bytes())
                 .filter(topic -> topic.partitions().stream()

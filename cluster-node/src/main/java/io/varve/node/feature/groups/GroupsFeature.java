@@ -11,7 +11,6 @@ import io.varve.broker.group.LocalGroups;
 import io.varve.broker.transaction.WriteAdmissions;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.node.config.FeatureSettings;
 import io.varve.node.config.SettingKey;
 import io.varve.node.config.SettingValues;
@@ -173,7 +172,7 @@ public final class GroupsFeature implements Feature.WithTopic {
         coordinator = new GroupCoordinator(
                 node.config().feature(GroupSettings.class), node.memory(), node.loops(), FeatureContext::failed);
         topic = node.topic(coordinator.runtime());
-        creator = node.creator(GroupSettings.TOPIC, FeatureRange.GROUPS);
+        creator = node.creator(GroupSettings.TOPIC);
     }
 
     @Override

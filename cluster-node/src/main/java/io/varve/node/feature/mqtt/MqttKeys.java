@@ -100,7 +100,7 @@ public final class MqttKeys {
                     64 * MIB,
                     "The size of the largest packet that an MQTT client may send. A larger packet closes the"
                             + " connection. Above 8MiB it needs an explicit max.batch.bytes. Raise it "
-                            + "together with the heap. Below feature level 9, the limit is at most 1000000.")
+                            + "together with the heap.")
             .withDefaultNote(DEVICES.packetBytes() + ", or max.batch.bytes if that is less");
     private static final SettingKey<Integer> IN_FLIGHT = whole(
             "mqtt.max.in.flight",

@@ -17,7 +17,6 @@ import io.varve.broker.queue.hold.QueueHolds;
 import io.varve.broker.queue.state.LocalQueueStates;
 import io.varve.broker.queue.state.QueueStateCalls;
 import io.varve.grpc.data.QueueForwardService;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.node.feature.Feature;
 import io.varve.node.feature.FeatureContext;
 import io.varve.node.partition.HostedPartition;
@@ -62,8 +61,7 @@ public final class QueuesFeature implements Feature.WithTopic {
                 new QueueCoordinator(QueueStates.Limits.DEFAULT, node.memory(), node.loops(), FeatureContext::failed);
         states = new LocalQueueStates(
                 coordinator, node.nodeId(), node::image, FeatureContext::log, node.calls(), node.clock());
-        calls = new QueueStateCalls(
-                states, node.router(), node.creator(QueueStates.TOPIC, FeatureRange.QUEUES), node.controller());
+        calls = new QueueStateCalls(states, node.router(), node.creator(QueueStates.TOPIC), node.controller());
         holds = new QueueHolds(node::image, calls::positions, node.controller(), node.calls());
         held = new HeldPartitions(
                 holds,

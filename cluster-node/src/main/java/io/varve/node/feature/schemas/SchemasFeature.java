@@ -32,7 +32,7 @@ public final class SchemasFeature implements Feature {
     /** Another node may serve a permanently deleted id for this long. */
     private static final Duration REFRESH = Duration.ofSeconds(1);
 
-    /** The changes that nodes pass to the topic's leader. Only a cluster at the registry's feature level has that topic. */
+    /** The changes that nodes pass to the topic's leader. */
     private static final ServiceDescriptor CHANGES = new ServiceDescriptor(
             SchemaServiceGrpc.SERVICE_NAME,
             SchemaServiceGrpc.getRegisterSchemaMethod(),

@@ -7,7 +7,6 @@ import io.varve.broker.coordinator.InternalTopic;
 import io.varve.broker.diagnostics.TopicPurpose;
 import io.varve.broker.transaction.NodeTransactions;
 import io.varve.broker.transaction.TransactionOperations;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.node.config.FeatureSettings;
 import io.varve.node.config.SettingKey;
 import io.varve.node.config.SettingValues;
@@ -116,8 +115,7 @@ public final class TransactionsFeature implements Feature.WithTopic {
     }
 
     public TransactionOperations operations() {
-        return new TransactionOperations(
-                transactions(), node.creator(TransactionSettings.TOPIC, FeatureRange.TRANSACTIONS), groups.creator());
+        return new TransactionOperations(transactions(), node.creator(TransactionSettings.TOPIC), groups.creator());
     }
 
     @Override

@@ -72,7 +72,7 @@ class AcceptLossTest implements PeerCalls {
             .nodes(1, 2, 3)
             .topic("t")
             .partition("t", 1, List.of(1, 2, 3), List.of(1, 2, 3))
-            .plus(new FeatureRecord(FeatureRange.REPAIR));
+            .plus(new FeatureRecord(FeatureRange.BASELINE));
     private final Map<Integer, Replica> replicas = new TreeMap<>();
     private final Set<Integer> down = new HashSet<>();
     private final Set<Integer> failedDonors = new HashSet<>();

@@ -15,24 +15,19 @@ import java.util.UUID;
  *
  * @param shards the leaders of {@code __mqtt_state}, by partition number; empty if the topic does not exist
  * @param topics the leaders of every routed topic that exists, by partition number
- * @param upgraded whether the cluster has feature level 9, which adds pages of subscriptions, reservations for retained messages and larger packets
  * @param packetBytes the largest packet that the cluster can store and deliver
  */
 public record MqttView(
-        List<Leader> shards,
-        Routes routes,
-        Map<UUID, List<Leader>> topics,
-        boolean upgraded,
-        int packetBytes,
-        TopicOrigins origins) {
-    /** The packet size that every feature level supports. */
+        List<Leader> shards, Routes routes, Map<UUID, List<Leader>> topics, int packetBytes, TopicOrigins origins) {
+
+    /** The packet size that fits the default batch limit of a topic. */
     public static final int PACKET_BYTES_MIN = 1_000_000;
 
     /** What a batch needs besides a packet's bytes, in a data topic or as a retained message. */
     public static final int BATCH_OVERHEAD_BYTES = (1 << 20) - PACKET_BYTES_MIN;
 
     public static final MqttView EMPTY =
-            new MqttView(List.of(), Routes.NONE, Map.of(), false, PACKET_BYTES_MIN, TopicOrigins.NONE);
+            new MqttView(List.of(), Routes.NONE, Map.of(), PACKET_BYTES_MIN, TopicOrigins.NONE);
 
     private static final int RECORD_OVERHEAD_BYTES = 20_000;
 

@@ -225,8 +225,7 @@ final class Backlogs {
         Stream<String> filters = session.subscriptions.values().stream()
                 .filter(session::matchesItself)
                 .map(Session.Subscription::filter);
-        if (session.subscriptions.size() <= SCAN_FILTERS_MAX
-                || !shard.cores.view().upgraded()) {
+        if (session.subscriptions.size() <= SCAN_FILTERS_MAX) {
             filters.forEach(read::addFilters);
             return;
         }

@@ -32,7 +32,7 @@ final class RetainedAdmission {
             return null;
         }
         Route route = shard.cores.view().routes().first(message.getTopic());
-        if (route == null || !route.outward() || !shard.cores.view().upgraded()) {
+        if (route == null || !route.outward()) {
             return null;
         }
         RetainedAdmission admission = new RetainedAdmission(shard.cores.steadyMillis() + WAIT_MILLIS);

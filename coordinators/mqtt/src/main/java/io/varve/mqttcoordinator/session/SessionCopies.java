@@ -127,7 +127,7 @@ record SessionCopies(Shard shard) {
             cursors.put(filter, cursor.toBuilder().setShard(first).build());
         }
         cursors.keySet().retainAll(session.subscriptions.keySet());
-        return session.pages.store(List.copyOf(session.subscriptions.keySet()), cursors, true);
+        return session.pages.store(List.copyOf(session.subscriptions.keySet()), cursors);
     }
 
     private void resume(Session session, CopiedSession copy) {

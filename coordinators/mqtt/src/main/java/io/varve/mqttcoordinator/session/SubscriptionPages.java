@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Changes a session's subscriptions and retained cursors, and divides them among records. A change rewrites only the pages that it touches, so
- * its cost does not grow with the session. Below feature level 9, a session has only page 0.
+ * its cost does not grow with the session.
  */
 final class SubscriptionPages {
     /** The page of a subscription whose SUBSCRIBE is not complete. */
@@ -85,12 +85,12 @@ final class SubscriptionPages {
      * Gives new subscriptions their pages, and starts the cursors. Returns false if they cannot be stored; the caller must then remove the new
      * subscriptions.
      */
-    boolean store(Collection<String> added, Map<String, RetainedCursor> cursors, boolean mayAddPages) {
+    boolean store(Collection<String> added, Map<String, RetainedCursor> cursors) {
         int number = 0;
         for (String filter : added) {
             Subscription subscription = subscription(filter);
             int bytes = encode(subscription).getSerializedSize();
-            while (mayAddPages && !page(number).filters.isEmpty() && page(number).bytes + bytes > FULL_BYTES) {
+            while (!page(number).filters.isEmpty() && page(number).bytes + bytes > FULL_BYTES) {
                 number++;
             }
             if (number >= PAGES_MAX || page(number).bytes + bytes > SUBSCRIPTION_BYTES_MAX) {

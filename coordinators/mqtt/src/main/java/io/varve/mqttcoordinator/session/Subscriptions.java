@@ -225,16 +225,11 @@ final class Subscriptions {
                                 .setShard(first)
                                 .build());
             }
-            boolean upgraded = shard.cores.view().upgraded();
-            if (session.pages.store(added, cursors, upgraded)) {
+
+            if (session.pages.store(added, cursors)) {
                 finish();
             } else {
-                refused(
-                        session,
-                        reasons.size(),
-                        upgraded
-                                ? "the 32 MiB that store one session's filters and their offsets"
-                                : "the 256 KiB that store one session's filters until varve cluster upgrade is run");
+                refused(session, reasons.size(), "the 32 MiB that store one session's filters and their offsets");
                 fail(ReasonCodes.QUOTA_EXCEEDED);
             }
         }

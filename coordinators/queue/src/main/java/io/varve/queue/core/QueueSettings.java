@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
  * @param maxLocks bounds acquired records and unstored acknowledgements together (Q9)
  * @param maxPending bounds the runs of unfinished records (Q9)
  * @param deadLetterTopic null if dead records are discarded
- * @param storesBitmaps whether all nodes can read the bitmaps of pages (Q23)
  */
 public record QueueSettings(
         int lockMillis,
@@ -19,8 +18,7 @@ public record QueueSettings(
         int maxPending,
         Backoff backoff,
         @Nullable String deadLetterTopic,
-        Mode mode,
-        boolean storesBitmaps) {
+        Mode mode) {
     /** The delay after the first failure, which doubles with each further one up to the maximum (Q7). */
     public record Backoff(long firstMillis, long maxMillis) {
         public static final Backoff NONE = new Backoff(0, 0);

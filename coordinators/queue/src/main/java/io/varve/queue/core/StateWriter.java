@@ -175,11 +175,9 @@ final class StateWriter {
     private void addPage(long number, QueuePage page, SortedMap<Long, QueuePage> pages) {
         pages.put(number, page);
         bitmaps.discard(number);
-        if (context.settings.storesBitmaps()) {
-            // Q1: the same write deletes the page's bitmap, which would otherwise make a redriven record done (I41).
-            pages.put(PageBitmaps.numberOf(number), QueuePage.getDefaultInstance());
-            bitmaps.stored(number, page);
-        }
+        // Q1: the same write deletes the page's bitmap, which would otherwise make a redriven record done (I41).
+        pages.put(PageBitmaps.numberOf(number), QueuePage.getDefaultInstance());
+        bitmaps.stored(number, page);
     }
 
     void onWritten() {

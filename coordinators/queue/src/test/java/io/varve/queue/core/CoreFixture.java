@@ -14,20 +14,13 @@ abstract class CoreFixture {
     QueueSettings.Backoff backoff = QueueSettings.Backoff.NONE;
     String deadLetterTopic;
     QueueSettings.Mode mode = QueueSettings.Mode.PLAIN;
-    boolean storesBitmaps = true;
+
     CoreHarness queue;
 
     /** Starts the core with the settings above, and returns its first worker. */
     CoreHarness.TestWorker start() {
         queue = new CoreHarness(new QueueSettings(
-                CoreHarness.LOCK_MILLIS,
-                deliveryLimit,
-                maxLocks,
-                maxPending,
-                backoff,
-                deadLetterTopic,
-                mode,
-                storesBitmaps));
+                CoreHarness.LOCK_MILLIS, deliveryLimit, maxLocks, maxPending, backoff, deadLetterTopic, mode));
         return queue.worker();
     }
 

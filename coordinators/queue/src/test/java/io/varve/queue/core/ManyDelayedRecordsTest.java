@@ -44,16 +44,6 @@ class ManyDelayedRecordsTest extends CoreFixture {
     }
 
     @Test
-    void shouldStoreOnlyPagesWhileAnOlderNodeMayLoadThem() {
-        storesBitmaps = false;
-
-        startAndAcceptTwo();
-
-        assertThat(queue.pages).containsOnlyKeys(0L);
-        assertThat(queue.pages.get(0L).getRunsCount()).isEqualTo(998);
-    }
-
-    @Test
     void shouldKeepARedrivenRecordThatABitmapHadMarkedAsDone() {
         startAndAcceptTwo();
 

@@ -186,7 +186,7 @@ class QueueStorageTest extends CoreFixture {
         var worker = start();
         int pages = 300;
         queue.append(pages * Pages.OFFSETS);
-        queue.core.configure(new QueueSettings(1_000, 0, 1 << 20, maxPending, backoff, null, mode, true));
+        queue.core.configure(new QueueSettings(1_000, 0, 1 << 20, maxPending, backoff, null, mode));
         worker.take(pages * Pages.OFFSETS);
         Receipt receipt = worker.last().receipt();
         int[] writes = {0};

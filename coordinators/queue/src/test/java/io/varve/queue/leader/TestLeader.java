@@ -78,7 +78,7 @@ final class TestLeader implements LeaderHost {
 
     static QueueSettings settings(int lockMillis, boolean storesLocks) {
         QueueSettings.Mode mode = new QueueSettings.Mode(false, false, false, storesLocks);
-        return new QueueSettings(lockMillis, 0, 1_000, 1_000, QueueSettings.Backoff.NONE, null, mode, true);
+        return new QueueSettings(lockMillis, 0, 1_000, 1_000, QueueSettings.Backoff.NONE, null, mode);
     }
 
     Log log(int number) {

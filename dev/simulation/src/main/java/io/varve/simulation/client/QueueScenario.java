@@ -72,8 +72,7 @@ public record QueueScenario(String jobs, List<Queue> queues) {
                         : new QueueSettings.Backoff(backoffMillis, 4 * backoffMillis),
                 random.chance(0.7) ? DEAD_LETTERS : null,
                 new QueueSettings.Mode(
-                        random.chance(0.7), random.nextBoolean(), random.chance(0.35), random.chance(0.3)),
-                true);
+                        random.chance(0.7), random.nextBoolean(), random.chance(0.35), random.chance(0.3)));
         return new Queue(name, settings, random.chance(0.3), sources);
     }
 

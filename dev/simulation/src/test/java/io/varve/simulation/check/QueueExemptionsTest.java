@@ -25,7 +25,7 @@ class QueueExemptionsTest {
 
     QueueExemptionsTest() {
         QueueSettings.Backoff backoff = new QueueSettings.Backoff(100, 400);
-        events.declare("q", new QueueSettings(1_000, 3, 10, 10, backoff, null, QueueSettings.Mode.PLAIN, true));
+        events.declare("q", new QueueSettings(1_000, 3, 10, 10, backoff, null, QueueSettings.Mode.PLAIN));
         open(0);
         accept(produce());
         accept(produce());

@@ -198,8 +198,7 @@ class QueueInvariantsTest {
 
     private void open(QueueSettings.Mode mode) {
         events.declare(
-                "q",
-                new QueueSettings(LOCK_MILLIS, LIMIT, 10, 10, new QueueSettings.Backoff(100, 400), "dead", mode, true));
+                "q", new QueueSettings(LOCK_MILLIS, LIMIT, 10, 10, new QueueSettings.Backoff(100, 400), "dead", mode));
         long id = cluster.send(AckLevel.ALL);
         cluster.checker.failed(1, "t", 0, FakeCluster.RECORDS, FakeCluster.RECORDS, false);
         byte[] key = {1};

@@ -11,12 +11,10 @@ import io.varve.metadata.Controller;
 import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.command.CommandBody.ChangeRules;
 import io.varve.metadata.command.MirrorCommand;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord.CopiedRecord;
 import io.varve.metadata.image.MirrorLink;
-import io.varve.metadata.machine.FeatureLevels;
 import io.varve.metadata.machine.LinkCommands;
 import io.varve.metadata.machine.SecurityCommands;
 import io.varve.mirror.api.Answer;
@@ -104,7 +102,7 @@ public final class AclCopy {
             return CompletableFuture.completedFuture(response.build());
         }
         if (request.getPrune()) {
-            requirePrunable(image, link);
+            requirePrunable(link);
         }
         List<AclEntry> removed = request.getPrune() ? revoked : List.of();
         return Futures.withBrokerErrors(change(caller, remember(image, link, difference), link, missing, removed))
@@ -113,10 +111,8 @@ public final class AclCopy {
                         .build());
     }
 
-    private static void requirePrunable(MetadataImage image, MirrorLink link) {
-        FeatureLevels.below(image, FeatureRange.CLUSTER_COPIES).ifPresent(error -> {
-            throw refusal(error);
-        });
+    private static void requirePrunable(MirrorLink link) {
+
         if (!link.promotedTopics().isEmpty()) { // X28
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_POLICY_VIOLATION,
@@ -127,21 +123,19 @@ public final class AclCopy {
 
     private CompletableFuture<?> remember(MetadataImage image, MirrorLink link, AclDifference difference) {
         CompletableFuture<?> done = CompletableFuture.completedFuture(null);
-        if (image.featureLevel() >= FeatureRange.CLUSTER_COPIES) {
-            Set<Long> copied = new TreeSet<>(link.copied().of(AclDifference.KIND));
-            if (!link.spec().cluster()) {
-                copied.retainAll(image.security().rules().stream()
-                        .map(AclDifference::hash)
-                        .collect(Collectors.toSet()));
-            }
-            Stream.concat(
-                            difference.missing.stream(),
-                            difference.shared.stream().filter(acl -> link.spec().adopt()))
-                    .map(AclDifference::hash)
-                    .forEach(copied::add);
-            for (CopiedRecord change : link.copied().changesTo(link.name(), AclDifference.KIND, copied)) {
-                done = done.thenCompose(previous -> store(link, change));
-            }
+
+        Set<Long> copied = new TreeSet<>(link.copied().of(AclDifference.KIND));
+        if (!link.spec().cluster()) {
+            copied.retainAll(
+                    image.security().rules().stream().map(AclDifference::hash).collect(Collectors.toSet()));
+        }
+        Stream.concat(
+                        difference.missing.stream(),
+                        difference.shared.stream().filter(acl -> link.spec().adopt()))
+                .map(AclDifference::hash)
+                .forEach(copied::add);
+        for (CopiedRecord change : link.copied().changesTo(link.name(), AclDifference.KIND, copied)) {
+            done = done.thenCompose(previous -> store(link, change));
         }
         return done;
     }

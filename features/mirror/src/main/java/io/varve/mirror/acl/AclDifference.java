@@ -110,8 +110,7 @@ public final class AclDifference {
             refuse(acl, "Varve does not know its resource type, pattern type or operation", "");
             return;
         }
-        MetadataError invalid =
-                SecurityCommands.problem(entry, image.featureLevel()).orElse(null);
+        MetadataError invalid = SecurityCommands.problem(entry).orElse(null);
         if (invalid != null) {
             refuse(acl, invalid.message(), invalid.hint());
         } else if (image.security().rules().contains(entry)) {

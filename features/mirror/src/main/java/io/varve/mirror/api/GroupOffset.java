@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mirror.api;
 
-import io.varve.metadata.image.FeatureRange;
-import io.varve.metadata.image.MetadataImage;
 import io.varve.queue.state.QueueProgress;
 
 /**
@@ -15,10 +13,5 @@ import io.varve.queue.state.QueueProgress;
 public record GroupOffset(String topic, int partition, long offset, String metadata, QueueProgress progress) {
     public GroupOffset(String topic, int partition, long offset, String metadata) {
         this(topic, partition, offset, metadata, QueueProgress.NONE);
-    }
-
-    /** Returns the progress that a cluster with this metadata can store. */
-    public QueueProgress progressFor(MetadataImage image) {
-        return image.featureLevel() < FeatureRange.CLUSTER_COPIES ? QueueProgress.NONE : progress;
     }
 }

@@ -85,7 +85,7 @@ public final class LinkCheck {
     /**
      * Runs the check. What is wrong with the source is a finding in the response.
      *
-     * @param request with settings. The caller has authorized it, validated it and checked the feature level.
+     * @param request with settings. The caller has authorized and validated it.
      */
     public CompletableFuture<CheckMirrorResponse> check(CheckMirrorRequest request) {
         MetadataImage local = image.get();

@@ -82,7 +82,7 @@ final class TopicSurvey {
                             .isPresent()) {
                 return;
             }
-            Optional<String> invalid = TopicNames.problemAt(local.featureLevel(), name);
+            Optional<String> invalid = TopicNames.problem(name, false);
             if (invalid.isPresent()) {
                 problems.add(
                         "INVALID_TOPIC",

@@ -174,11 +174,7 @@ final class GroupReader {
         SortedMap<NamedPartition, GroupOffsets.Offset> sorted = new TreeMap<>();
         offsets.forEach(one -> sorted.put(
                 new NamedPartition(one.topic(), one.partition()),
-                new GroupOffsets.Offset(
-                        one.offset(),
-                        one.metadata(),
-                        false,
-                        one.progressFor(task.port().image()))));
+                new GroupOffsets.Offset(one.offset(), one.metadata(), false, one.progress())));
         return sorted;
     }
 

@@ -4,7 +4,6 @@ package io.varve.mirror.link;
 import com.google.common.collect.Maps;
 import io.varve.broker.checkpoint.GroupOffsets;
 import io.varve.broker.checkpoint.NamedPartition;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MirrorLink;
 import io.varve.metadata.image.TopicImage;
@@ -49,7 +48,7 @@ final class Leftovers {
         this.task = state.task;
         this.run = run;
         this.link = task.link();
-        this.mayWrite = mayWrite && task.port().image().featureLevel() >= FeatureRange.CLUSTER_COPIES;
+        this.mayWrite = mayWrite;
         this.mirrors = task.mirrors().keySet();
     }
 

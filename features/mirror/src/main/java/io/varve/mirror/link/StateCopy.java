@@ -8,7 +8,6 @@ import io.varve.broker.state.StateExports;
 import io.varve.broker.state.StateKind;
 import io.varve.broker.state.StateKind.Stage;
 import io.varve.loop.Loop;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataRecord.CopiedRecord;
 import io.varve.metadata.image.MirrorLink;
 import io.varve.mirror.api.Findings;
@@ -117,9 +116,7 @@ final class StateCopy {
     /** R12: every link does this, and does not wait for records. Kafka and older releases cannot tell their highest id, so a high one is assumed. */
     CompletableFuture<Void> copySchemaFloor(Run run) {
         StateKind kind = task.port().state().kind(SchemaFloor.KIND).orElse(null);
-        if (kind == null
-                || task.mirrors().isEmpty()
-                || task.port().image().featureLevel() < FeatureRange.CLUSTER_COPIES) {
+        if (kind == null || task.mirrors().isEmpty()) {
             return Run.done();
         }
         return run.await(task.source().state(kind.name(), ByteString.EMPTY))

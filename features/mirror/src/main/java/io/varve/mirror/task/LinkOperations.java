@@ -10,14 +10,12 @@ import io.varve.broker.mqtt.MqttSetup;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.command.MirrorCommand;
 import io.varve.metadata.controller.TopicRequests;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.LinkSpec;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MirrorLink;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.image.TopicMode.Pause;
 import io.varve.metadata.image.TopicMode.PauseReason;
-import io.varve.metadata.machine.FeatureLevels;
 import io.varve.metadata.machine.LinkCommands;
 import io.varve.mirror.link.LinkDescriptions;
 import io.varve.proto.v1.AlterMirrorRequest;
@@ -58,7 +56,7 @@ import java.util.function.BiFunction;
  * refuses before it starts; after that, its future fails with one. <i>Thread-safe.</i>
  */
 public final class LinkOperations {
-    /** The operations that read the source themselves. The cluster has the feature level of mirroring when they are called. */
+    /** The operations that read the source themselves. */
     public record Comparisons(
             BiFunction<Caller, CheckMirrorRequest, CompletableFuture<CheckMirrorResponse>> check,
             BiFunction<Caller, VerifyMirrorRequest, CompletableFuture<VerifyMirrorResponse>> verify,
@@ -79,7 +77,7 @@ public final class LinkOperations {
 
     /**
      * Checks no permission. It completes within a few seconds even if the source, a node or a link's coordinator is down, and reports that in
-     * the link's errors. Without links it completes at once, at every feature level.
+     * the link's errors. Without links it completes at once.
      */
     public CompletableFuture<DescribeMirrorsResponse> describeMirrors(DescribeMirrorsRequest request) {
         MetadataImage image = node.image();
@@ -93,13 +91,13 @@ public final class LinkOperations {
                         .toList())
                 .thenApply(all -> DescribeMirrorsResponse.newBuilder()
                         .addAllLinks(all)
-                        .setSupportsCluster(image.featureLevel() >= FeatureRange.CLUSTER_COPIES)
+                        .setSupportsCluster(true)
                         .build());
     }
 
     public CompletableFuture<CheckMirrorResponse> checkMirror(Caller caller, CheckMirrorRequest request) {
         caller.authorize(request);
-        MetadataImage image = image();
+        MetadataImage image = node.image();
         LinkSpec spec = request.hasSettings()
                 ? LinkDescriptions.spec(request.getSettings())
                 : image.link(request.getName()).map(MirrorLink::spec).orElseGet(() -> LinkSpec.of("*"));
@@ -129,7 +127,7 @@ public final class LinkOperations {
 
     public CompletableFuture<CreateMirrorResponse> createMirror(Caller caller, CreateMirrorRequest request) {
         caller.authorize(request);
-        MetadataImage image = image();
+        MetadataImage image = node.image();
         String name = request.getName();
         LinkSpec spec = LinkDescriptions.spec(request.getSettings());
         MirrorLink existing = image.link(name).orElse(null);
@@ -243,7 +241,7 @@ public final class LinkOperations {
     public CompletableFuture<DeleteMirrorResponse> deleteMirror(Caller caller, DeleteMirrorRequest request) {
         caller.authorize(request);
         String name = request.getName();
-        if (image().link(name).isEmpty()) {
+        if (node.image().link(name).isEmpty()) {
             return CompletableFuture.completedFuture(DeleteMirrorResponse.getDefaultInstance());
         }
         return change(caller, new MirrorCommand.DeleteLink(name), "deleted link " + name)
@@ -286,18 +284,11 @@ public final class LinkOperations {
     public CompletableFuture<DemoteTopicsResponse> demoteTopics(Caller caller, DemoteTopicsRequest request) {
         caller.authorize(request);
         String what = "made topics " + request.getTopicsList() + (request.getUndo() ? " writable" : " read-only");
-        return new ModeChanges(calls).demote(caller, image(), request, command -> change(caller, command, what));
-    }
-
-    /** @throws BrokerException below the feature level of mirroring */
-    private MetadataImage image() {
-        MetadataImage image = node.image();
-        unlessRefused(FeatureLevels.mirrorRefusal(image));
-        return image;
+        return new ModeChanges(calls).demote(caller, node.image(), request, command -> change(caller, command, what));
     }
 
     private MirrorLink link(String name) {
-        return LinkDescriptions.require(image(), name);
+        return LinkDescriptions.require(node.image(), name);
     }
 
     private static List<UUID> ids(SortedMap<String, TopicImage> topics) {

@@ -147,7 +147,7 @@ final class StateComparison {
             GroupOffsets.Offset ours = group.offsets().get(partition);
             String both = name + " has " + (ours == null ? "no offset" : "offset " + ours.offset()) + " in partition "
                     + partition + ", but " + theirs.offset() + " on the source";
-            QueueProgress progress = theirs.progressFor(local.image());
+            QueueProgress progress = theirs.progress();
             String records = " records in partition " + partition;
             if (ours != null && ours.progress().isAheadOf(progress, theirs.offset())) {
                 ahead = name + " has finished" + records + " that are unfinished on the source";

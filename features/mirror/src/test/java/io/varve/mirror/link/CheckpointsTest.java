@@ -8,10 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.varve.broker.checkpoint.NamedPartition;
 import io.varve.group.GroupSettings;
 import io.varve.metadata.command.MirrorCommand;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.LinkSpec;
-import io.varve.metadata.image.MetadataRecord.FeatureRecord;
-import io.varve.proto.coordinator.v1.PackedQueueState;
 import io.varve.proto.v1.MirrorTopicDescription;
 import io.varve.proto.v1.MirrorTopicState;
 import io.varve.queue.state.QueueProgress;
@@ -282,18 +279,5 @@ class CheckpointsTest {
         world.run(30);
         assertThat(world.offset("jobs.redrive", IN)).isEqualTo(90);
         assertThat(world.offset("other.redrive", IN)).isNegative();
-    }
-
-    @Test
-    void shouldIgnoreTheStateOfAQueueBelowTheFeatureLevel() { // Q24
-        world.image.plus(new FeatureRecord(FeatureRange.CLUSTER_COPIES - 1));
-        world.source.queues.add("jobs");
-        world.source.commit("jobs", IN, 40);
-        world.source.progress = () -> new QueueProgress(
-                PackedQueueState.newBuilder().setPartial(true).build().toByteString());
-        world.run(5);
-
-        assertThat(world.offset("jobs", IN)).isEqualTo(40);
-        assertThat(world.skipped()).isEmpty();
     }
 }

@@ -186,7 +186,7 @@ final class StubSource implements Source {
             return Source.super.state(kind, cursor);
         }
         MetadataImage image = new TestImage().get();
-        return new StateExports(state, () -> image, () -> false)
+        return new StateExports(state, () -> false)
                 .read(
                         Caller.cluster(),
                         StatePage.newBuilder()

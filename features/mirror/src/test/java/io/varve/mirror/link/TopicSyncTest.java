@@ -124,7 +124,7 @@ class TopicSyncTest {
                         "none"),
                 Set.of());
 
-        var copied = CopiedConfigs.of(source, Map.of("segment.bytes", "1048576"), FeatureRange.MIRRORING, 1 << 20);
+        var copied = CopiedConfigs.of(source, Map.of("segment.bytes", "1048576"), FeatureRange.BASELINE, 1 << 20);
 
         assertThat(copied.values())
                 .isEqualTo(Map.of(
@@ -142,7 +142,7 @@ class TopicSyncTest {
         var source = new SourceConfigs(
                 Map.of("delete.retention.ms", "-1", "max.compaction.lag.ms", "-1", "segment.ms", "-1"), Set.of());
 
-        var copied = CopiedConfigs.of(source, Map.of(), FeatureRange.MIRRORING, 1 << 20);
+        var copied = CopiedConfigs.of(source, Map.of(), FeatureRange.BASELINE, 1 << 20);
 
         assertThat(copied.refused()).isEmpty();
         assertThat(copied.values()).containsEntry("delete.retention.ms", Long.toString(Long.MAX_VALUE));

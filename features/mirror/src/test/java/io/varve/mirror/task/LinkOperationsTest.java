@@ -15,7 +15,6 @@ import io.varve.group.GroupSettings;
 import io.varve.loop.Loop;
 import io.varve.loop.LoopThread;
 import io.varve.metadata.Controller;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataRecord;
 import io.varve.metadata.image.TopicMode;
 import io.varve.mirror.api.Source;
@@ -178,13 +177,11 @@ class LinkOperationsTest {
     }
 
     @Test
-    void shouldRefuseABadNameAndAnOlderFeatureLevel() {
+    void shouldRefuseABadName() {
         assertThatThrownBy(() -> create("my link", ALL))
                 .isInstanceOf(BrokerException.class)
                 .hasMessageContaining("name");
-        image.plus(new MetadataRecord.FeatureRecord(FeatureRange.MIRRORING - 1));
 
-        assertThatThrownBy(() -> create("old", ALL)).hasMessageContaining("level 10");
         assertThat(operations
                         .describeMirrors(DescribeMirrorsRequest.getDefaultInstance())
                         .join()

@@ -9,7 +9,6 @@ import io.varve.broker.error.Futures;
 import io.varve.broker.peer.LeaderRouter;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.Controller;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.SchemaTopic;
 import io.varve.metadata.image.TopicImage;
@@ -62,7 +61,7 @@ public record BrokerLog(DataPlane data, Controller controller, Supplier<Completa
                     new BrokerException(ErrorReason.ERROR_REASON_QUORUM_UNAVAILABLE, "it is cut off from the cluster"));
         }
         MetadataImage image = data.router().image();
-        if (SchemaTopic.find(image) == null && image.featureLevel() >= FeatureRange.SCHEMAS) {
+        if (SchemaTopic.find(image) == null) {
             // Another node may just have created the topic. A validation writes nothing, and completes when this node
             // has the controller's image.
             return bounded(controller.createTopics(List.of(), true).thenAccept(none -> {}));

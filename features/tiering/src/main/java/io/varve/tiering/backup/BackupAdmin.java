@@ -9,8 +9,6 @@ import io.varve.broker.security.Caller;
 import io.varve.broker.security.ClientText;
 import io.varve.metadata.Controller;
 import io.varve.metadata.image.ClusterConfigs;
-import io.varve.metadata.image.FeatureRange;
-import io.varve.metadata.machine.FeatureLevels;
 import io.varve.proto.internal.v1.ForwardBackupCallRequest;
 import io.varve.proto.internal.v1.ForwardBackupCallResponse;
 import io.varve.proto.v1.ClusterCopy;
@@ -19,7 +17,6 @@ import io.varve.proto.v1.DescribeRestoresRequest;
 import io.varve.proto.v1.DescribeRestoresResponse;
 import io.varve.proto.v1.ListRemotePrefixesRequest;
 import io.varve.proto.v1.ListRemotePrefixesResponse;
-import io.varve.proto.v1.Outcome;
 import io.varve.proto.v1.PurgeRemotePrefixRequest;
 import io.varve.proto.v1.PurgeRemotePrefixResponse;
 import io.varve.proto.v1.RestoreClusterStateRequest;
@@ -52,14 +49,12 @@ public final class BackupAdmin {
 
     public CompletableFuture<ListRemotePrefixesResponse> list(Caller caller, ListRemotePrefixesRequest request) {
         caller.authorize(request);
-        return backups().list(request);
+        return local.get().list(request);
     }
 
     public CompletableFuture<RestoreTopicsResponse> restore(Caller caller, RestoreTopicsRequest request) {
         caller.authorize(request);
-        if (request.getSource().getCluster() || request.getSource().getConsistent()) {
-            requireFeatureLevel(FeatureRange.CLUSTER_COPIES);
-        }
+
         if (request.getExecute()) { // A request that fails may have created some of its topics.
             RestoreTopicsRequest flat = RestoreSelection.flatten(request);
             String what = request.getSource().getCluster()
@@ -69,7 +64,7 @@ public final class BackupAdmin {
                             : ClientText.escaped(String.join(", ", flat.getTopicsList()), TEXT_MAX);
             audit.changed(caller, "requested to restore " + what);
         }
-        return backups().restore(request).thenApply(plan -> {
+        return local.get().restore(request).thenApply(plan -> {
             for (TopicRestorePlan topic : plan.getTopicsList()) {
                 if (request.getExecute() && topic.getState() == RestoreState.RESTORE_STATE_PLANNED) {
                     audit.changed(caller, "restore of topic " + topic.getTopic() + " from prefix " + topic.getId());
@@ -82,14 +77,14 @@ public final class BackupAdmin {
     public CompletableFuture<RestoreClusterStateResponse> restoreState(
             Caller caller, RestoreClusterStateRequest request) {
         caller.authorize(request);
-        requireFeatureLevel(FeatureRange.CLUSTER_COPIES);
+
         audit.changed(
                 caller,
                 request.getKind().isEmpty()
                         ? "requested to end the cluster's restore, and to set backup.enable=true"
                         : "requested to restore page " + request.getPage() + " of the state "
                                 + ClientText.escaped(request.getKind(), TEXT_MAX));
-        return backups().restoreState(request, caller.serials());
+        return local.get().restoreState(request, caller.serials());
     }
 
     public CompletableFuture<DescribeRestoresResponse> describe(Caller caller, DescribeRestoresRequest request) {
@@ -112,7 +107,7 @@ public final class BackupAdmin {
         return toController(call.build()).thenApply(ForwardBackupCallResponse::getPurge);
     }
 
-    /** Only an enabled backup, which implies feature level 13, needs the controller. */
+    /** Only an enabled backup needs the controller. */
     public CompletableFuture<ClusterCopy> assess() {
         boolean isEnabled = ClusterConfigs.of(router.image()).isBackupEnabled();
         var call = ForwardBackupCallRequest.newBuilder().setProtection(DescribeProtectionRequest.getDefaultInstance());
@@ -125,7 +120,7 @@ public final class BackupAdmin {
     }
 
     private CompletableFuture<ForwardBackupCallResponse> toController(ForwardBackupCallRequest call) {
-        requireFeatureLevel(FeatureRange.TIERING);
+
         return router.callController(call, ForwardBackupCallResponse.class, FORWARD_TIMEOUT, this::answer);
     }
 
@@ -133,24 +128,13 @@ public final class BackupAdmin {
     public CompletableFuture<ForwardBackupCallResponse> answer(ForwardBackupCallRequest call) {
         var response = ForwardBackupCallResponse.newBuilder();
         if (call.hasProtection()) {
-            return backups()
+            return local.get()
                     .assess()
                     .thenApply(copy -> response.setProtection(copy).build());
         }
         return (call.hasPurge()
-                        ? backups().purge(call.getPurge()).thenApply(response::setPurge)
-                        : backups().describe(call.getDescribe()).thenApply(response::setDescribe))
+                        ? local.get().purge(call.getPurge()).thenApply(response::setPurge)
+                        : local.get().describe(call.getDescribe()).thenApply(response::setDescribe))
                 .thenApply(ForwardBackupCallResponse.Builder::build);
-    }
-
-    private Backups backups() {
-        requireFeatureLevel(FeatureRange.TIERING);
-        return local.get();
-    }
-
-    private void requireFeatureLevel(int level) {
-        FeatureLevels.below(router.image(), level).ifPresent(refusal -> {
-            throw new BrokerException(BrokerException.errorOf(refusal, Outcome.OUTCOME_NOT_APPLIED));
-        });
     }
 }

@@ -3,7 +3,6 @@ package io.varve.tiering.backup;
 
 import static io.varve.broker.diagnostics.ProtectionCheck.finding;
 
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.image.TopicImage;
@@ -27,8 +26,8 @@ final class BackupGaps {
         String lack = hasTiered
                 ? "users, ACLs, quotas, cluster configs and MQTT state are not being backed up; `varve remote list` shows the restore points of the tiered topics"
                 : "no topic, offset, schema, user, ACL, quota, config or MQTT state is being backed up";
-        String step = (image.featureLevel() < FeatureRange.CLUSTER_COPIES ? "run `varve cluster upgrade`; " : "")
-                + "with remote.url and backup.key.file on every node, run `varve config set cluster backup.enable=true`";
+        String step =
+                "with remote.url and backup.key.file on every node, run `varve config set cluster backup.enable=true`";
         var copy = ClusterCopy.newBuilder().addProblems(finding("BACKUP_DISABLED", "config=backup.enable", lack, step));
         if (hasTiered) {
             addExcluded(copy, image);

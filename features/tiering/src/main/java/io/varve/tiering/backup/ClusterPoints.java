@@ -9,7 +9,6 @@ import io.varve.broker.state.StateKind;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.image.ClusterConfigs;
 import io.varve.metadata.image.EntityType;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.RemotePrefix;
 import io.varve.metadata.image.TopicImage;
@@ -95,9 +94,7 @@ final class ClusterPoints {
     /** Stores the state that refers to records, which must precede the high watermarks (X16). It never fails, so that the topics get their checkpoints. */
     CompletableFuture<Optional<Point>> begin(Round round) {
         retryMillis = Long.MAX_VALUE;
-        if (port.image().featureLevel() < FeatureRange.CLUSTER_COPIES) {
-            return CompletableFuture.completedFuture(Optional.empty());
-        }
+
         return openIndex()
                 .thenApply(opened -> new Point(opened, round))
                 .thenCompose(point -> point.export(true).thenApply(exported -> Optional.of(point)))

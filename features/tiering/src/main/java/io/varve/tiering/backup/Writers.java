@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 final class Writers {
     private final SortedMap<String, BackupWriter.Builder> byId = new TreeMap<>();
 
-    /** All clusters below feature level 13 share one id. */
+    /** Checkpoints from before release 0.5.0 name no writer, and share one id. */
     static String of(Checkpoint checkpoint) {
         return checkpoint.getWriter().matches("[0-9a-f]{1,64}") ? checkpoint.getWriter() : "unknown";
     }

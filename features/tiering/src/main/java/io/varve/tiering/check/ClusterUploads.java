@@ -2,14 +2,12 @@
 package io.varve.tiering.check;
 
 import io.varve.broker.peer.LeaderRouter;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.UploadNowRequest;
 import io.varve.proto.internal.v1.UploadNowResponse;
 import io.varve.proto.internal.v1.UploadResult;
 import io.varve.proto.internal.v1.UploadTarget;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -25,15 +23,6 @@ public record ClusterUploads(
 
     /** Returns one result for each target, in order, soon after {@code wait} at the latest. It never fails. */
     public CompletableFuture<List<UploadResult>> upload(List<UploadTarget> targets, Duration wait) {
-        if (router.image().featureLevel() < FeatureRange.CLUSTER_COPIES) {
-            return CompletableFuture.completedFuture(Collections.nCopies(
-                    targets.size(),
-                    UploadResult.newBuilder()
-                            .setEndOffset(-1)
-                            .setBlocked(true)
-                            .setProblem("an upload on request needs feature level " + FeatureRange.CLUSTER_COPIES)
-                            .build()));
-        }
         return router.scatter(
                 targets,
                 target -> router.toPartition(Uuids.fromBytes(target.getTopicId()), target.getPartition()),

@@ -25,10 +25,7 @@ public record DescribeCluster(Broker broker, StateExports exports) implements Ha
     public DescribeCluster(Broker broker) {
         this(
                 broker,
-                new StateExports(
-                        broker.state(),
-                        broker.image(),
-                        () -> broker.data().progress().isCutOff()));
+                new StateExports(broker.state(), () -> broker.data().progress().isCutOff()));
     }
 
     @Override

@@ -47,13 +47,7 @@ public record FindCoordinator(Broker broker) implements Handler<FindCoordinatorR
                             : broker.transactions().findCoordinator(call.caller(), key))
                     .thenApply(node -> encode(call, isGroup, key, node));
         } catch (BrokerException refusal) {
-            // T24: below the feature level of transactions, clients fail at once with INVALID_REQUEST and show its
-            // message.
-            Errors error = Codes.error(refusal);
-            return CompletableFuture.completedFuture(refused(
-                    key,
-                    error == Errors.UNSUPPORTED_VERSION ? Errors.INVALID_REQUEST : error,
-                    Codes.describe(refusal)));
+            return CompletableFuture.completedFuture(refused(key, Codes.error(refusal), Codes.describe(refusal)));
         }
     }
 

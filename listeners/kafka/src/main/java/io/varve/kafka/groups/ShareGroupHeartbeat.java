@@ -2,11 +2,9 @@
 package io.varve.kafka.groups;
 
 import io.varve.broker.Broker;
-import io.varve.broker.error.BrokerException;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.machine.KafkaCaller;
 import io.varve.kafka.wire.Call;
-import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
 import java.util.List;
 import java.util.Objects;
@@ -23,17 +21,7 @@ public record ShareGroupHeartbeat(Broker broker) implements Handler<ShareGroupHe
     @Override
     public void handle(Call call, ShareGroupHeartbeatRequestData request) {
         List<String> topics = Objects.requireNonNullElse(request.subscribedTopicNames(), List.of());
-        GroupCoordinator coordinator;
-        try {
-            coordinator = broker.groups().forShareMember(call.caller(), request.groupId(), topics);
-        } catch (BrokerException e) {
-            if (Codes.error(e) != Errors.UNSUPPORTED_VERSION) {
-                throw e;
-            }
-            // Q23: for this code, clients show a text of their own instead of the one that names the upgrade.
-            call.answer(invalid(Codes.describe(e.error())));
-            return;
-        }
+        GroupCoordinator coordinator = broker.groups().forSubscriber(call.caller(), request.groupId(), topics);
         String problem = problem(request, topics);
         if (problem != null) {
             call.answer(invalid(problem));

@@ -124,7 +124,7 @@ public record AclRequests(Broker broker) {
         } catch (IllegalArgumentException e) { // ANY or MATCH, which only filters may have
             throw Errors.INVALID_REQUEST.exception(e.getMessage());
         }
-        SecurityCommands.problem(acl, broker.image().get().featureLevel()).ifPresent(why -> {
+        SecurityCommands.problem(acl).ifPresent(why -> {
             throw Codes.of(why.reason()).exception(why.message() + " (" + why.hint() + ")");
         });
         return acl;

@@ -29,7 +29,7 @@ public record AlterShareGroupOffsets(Broker broker) implements Handler<AlterShar
 
     @Override
     public void handle(Call call, AlterShareGroupOffsetsRequestData request) {
-        GroupCoordinator groups = broker.groups().forShareMember(call.caller(), request.groupId(), List.of());
+        GroupCoordinator groups = broker.groups().forSubscriber(call.caller(), request.groupId(), List.of());
         AlterShareGroupOffsetsResponseData response = new AlterShareGroupOffsetsResponseData();
         AlterShareGroupOffsetsRequestData valid = new AlterShareGroupOffsetsRequestData().setGroupId(request.groupId());
         request.topics().forEach(topic -> check(call, topic, valid, response));

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.topics;
 
-import io.varve.metadata.topic.KafkaConfigs;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.metadata.topic.TopicConfigKey;
 import java.util.Locale;
@@ -14,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Translates topic configs from Kafka's names and values. <i>Immutable.</i>
  *
- * @param featureLevel the cluster's feature level, which decides whether {@link KafkaConfigs} can be stored
+ * @param featureLevel the cluster's feature level, which decides whether the newest configs can be stored
  */
 record ConfigDialect(int featureLevel) {
     static final String UNCLEAN_ELECTION = TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG;

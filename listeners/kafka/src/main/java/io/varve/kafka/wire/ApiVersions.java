@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.wire;
 
-import io.varve.metadata.image.FeatureRange;
 import java.util.function.IntSupplier;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
@@ -46,13 +45,9 @@ public record ApiVersions(Apis apis, IntSupplier featureLevel) implements Handle
             response.supportedFeatures()
                     .add(new SupportedFeatureKey().setName(SHARE_VERSION).setMaxVersion(V1));
         }
-        int level = featureLevel.getAsInt();
-        if (level >= FeatureRange.TRANSACTIONS) { // T24
-            response.setFinalizedFeaturesEpoch(level).finalizedFeatures().add(finalized(TRANSACTION_VERSION, V2));
-        }
-        if (level >= FeatureRange.QUEUES) { // Q23
-            response.finalizedFeatures().add(finalized(SHARE_VERSION, V1));
-        }
+        response.setFinalizedFeaturesEpoch(featureLevel.getAsInt());
+        response.finalizedFeatures().add(finalized(TRANSACTION_VERSION, V2));
+        response.finalizedFeatures().add(finalized(SHARE_VERSION, V1));
         call.answer(response);
     }
 

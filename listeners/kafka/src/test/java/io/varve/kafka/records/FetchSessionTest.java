@@ -18,7 +18,6 @@ import io.varve.broker.security.Caller;
 import io.varve.kafka.fixture.DataListenerFixture;
 import io.varve.kafka.wire.Ids;
 import io.varve.memory.StateMemory;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.image.MetadataRecord.TopicRemovedRecord;
 import io.varve.storage.Durability;
@@ -278,7 +277,7 @@ class FetchSessionTest extends DataListenerFixture {
         setup.selector = ReplicaSelector.RACK;
         rack = "b";
         open();
-        node.image.rack(2, "b", FeatureRange.FOLLOWER_READS);
+        node.image.rack(2, "b");
 
         node.connectFollower(0);
 

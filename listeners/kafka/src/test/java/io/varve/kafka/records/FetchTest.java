@@ -16,7 +16,6 @@ import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.security.Caller;
 import io.varve.kafka.fixture.DataListenerFixture;
 import io.varve.kafka.fixture.TestConnection;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.replication.protocol.PartitionState;
 import java.io.IOException;
 import java.time.Duration;
@@ -93,7 +92,7 @@ class FetchTest extends DataListenerFixture {
         setup.selector = ReplicaSelector.RACK;
         start();
         node.fill(0, 2, 1_000);
-        node.image.rack(1, "a", FeatureRange.FOLLOWER_READS);
+        node.image.rack(1, "a");
         node.leader(2);
         int epoch = TestDataPlane.EPOCH + 1;
         List<Integer> both = List.of(1, 2);
@@ -118,7 +117,7 @@ class FetchTest extends DataListenerFixture {
     void shouldRedirectAConsumerWhenAFollowerInItsRackJoinsBetweenTwoRequests() throws IOException { // P56
         setup.selector = ReplicaSelector.RACK;
         start();
-        node.image.rack(2, "b", FeatureRange.FOLLOWER_READS);
+        node.image.rack(2, "b");
         FetchRequestData request = fetch(NAME, 0).setRackId("b").setMaxWaitMs(0);
         assertThat(ask(request).preferredReadReplica()).isEqualTo(-1);
 

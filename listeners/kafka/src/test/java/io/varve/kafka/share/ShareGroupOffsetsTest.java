@@ -12,8 +12,6 @@ import io.varve.broker.queue.QueueSession;
 import io.varve.broker.security.Caller;
 import io.varve.kafka.fixture.TestConnection;
 import io.varve.kafka.fixture.TestDataListener;
-import io.varve.metadata.image.FeatureRange;
-import io.varve.metadata.image.MetadataRecord;
 import io.varve.proto.coordinator.v1.PackedQueueState;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.Operation;
@@ -183,19 +181,8 @@ class ShareGroupOffsetsTest {
     }
 
     @Test
-    void shouldRefuseShareRequestsBelowTheFeatureLevelOfQueues() throws IOException {
+    void shouldAdvertiseShareGroups() throws IOException {
         assertThat(shareVersion()).isEqualTo(1);
-        listener.node.image.plus(new MetadataRecord.FeatureRecord(FeatureRange.QUEUES - 1));
-
-        assertThat(shareVersion()).isZero();
-        assertThat(errors(heartbeat(0).setSubscribedTopicNames(List.of(NAME)))).containsExactly(Errors.INVALID_REQUEST);
-        for (ApiMessage request : List.of(
-                member.fetch(0), member.acknowledgement(0, 0, ACCEPT), describe(null), alter(0, NAME), delete(NAME))) {
-            assertThat(admin.ask(request.highestSupportedVersion(), request)
-                            .data()
-                            .toString())
-                    .contains("errorCode=" + Errors.UNSUPPORTED_VERSION.code());
-        }
     }
 
     private int shareVersion() throws IOException {

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class ConfigChangeDecoderTest {
-    private static final ConfigDialect DIALECT = new ConfigDialect(FeatureRange.KAFKA_TOPICS);
+    private static final ConfigDialect DIALECT = new ConfigDialect(FeatureRange.SUPPORTED.max());
 
     @Test
     void shouldTakeOverWhatHasTheSameName() {
@@ -56,14 +56,13 @@ class ConfigChangeDecoderTest {
     }
 
     @Test
-    void shouldDropKafkasDefaultsUntilTheClusterCanStoreThem() {
+    void shouldDropTheDefaultsOfNewConfigsUntilTheClusterCanStoreThem() {
         TopicConfigChange change = ConfigChangeDecoder.change(
-                new ConfigDialect(FeatureRange.KAFKA_TOPICS - 1),
+                new ConfigDialect(FeatureRange.BASELINE),
                 topic(Map.of()),
                 List.of(
-                        config(OpType.SET, "preallocate", "false"),
-                        config(OpType.APPEND, "leader.replication.throttled.replicas", ""),
-                        config(OpType.DELETE, "flush.ms", null),
+                        config(OpType.SET, "force.partition.increase", "false"),
+                        config(OpType.DELETE, "dead.letter.sources", null),
                         config(OpType.SET, "flush.messages", "1")));
         assertThat(change.getSetMap()).containsExactly(Map.entry("flush.messages", "1"));
         assertThat(change.getUnsetList()).isEmpty();

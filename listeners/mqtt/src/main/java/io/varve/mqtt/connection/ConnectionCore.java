@@ -35,8 +35,7 @@ public final class ConnectionCore implements Device.Listener {
     /** How long a socket stays open for the client to read the last packets. */
     private static final long LINGER_NANOS = 2 * Turns.SECOND;
 
-    private static final String CLUSTER_LIMIT =
-            " (more needs feature level 9, and room in max.message.bytes of __mqtt_state)";
+    private static final String CLUSTER_LIMIT = " (more needs room in max.message.bytes of __mqtt_state)";
 
     private static final Runnable NOTHING = () -> {};
 
