@@ -2,7 +2,6 @@
 package io.varve.simulation.check;
 
 import io.varve.metadata.image.BrokerImage;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.SlowReplicas;
@@ -48,9 +47,6 @@ public final class SlowNodeCheck {
         for (BrokerImage broker : image.brokers().values()) {
             if (broker.isSlow() && broker.id() != slowNode) {
                 problem = "node " + broker.id() + " was marked as slow without a fault";
-            }
-            if (!broker.features().contains(FeatureRange.SLOW_NODES)) {
-                awaitsRelief = false;
             }
         }
         boolean wasMarked = marked;

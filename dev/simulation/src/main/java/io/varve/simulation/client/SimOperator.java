@@ -14,7 +14,6 @@ import io.varve.metadata.command.CommandBody.ElectionType;
 import io.varve.metadata.command.CommandBody.PartitionToElect;
 import io.varve.metadata.command.CommandBody.PartitionToMove;
 import io.varve.metadata.command.CommandBody.Placement;
-import io.varve.metadata.command.CommandBody.RaiseFeatureLevel;
 import io.varve.metadata.command.CommandBody.SetBrokerDuty;
 import io.varve.metadata.command.CommandBody.TopicToCreate;
 import io.varve.metadata.command.CommandBody.TopicToDelete;
@@ -253,10 +252,6 @@ public final class SimOperator {
     /** Makes one attempt, because a repetition could undo a later command. */
     public void mirror(MirrorCommand command) {
         ask(command, 1, () -> done++);
-    }
-
-    public void raiseFeatureLevel(int level) {
-        wish(new RaiseFeatureLevel(level));
     }
 
     public void change(String principal, CommandBody.OfSecurity what) {

@@ -66,11 +66,6 @@ public record FaultPlan(long seed, Shape shape, List<Fault> faults) {
                 .orElse(Long.MAX_VALUE);
     }
 
-    /** Whether the nodes are of the release before repairs, as in one in seven of the runs with damage. */
-    public boolean precedesRepairs() {
-        return shape.damage() && seed % 7 == 6;
-    }
-
     /** One line for seed and shape, then one for each fault. Lines that begin with # are not read. */
     public String toText() {
         StringBuilder text = new StringBuilder();

@@ -14,12 +14,10 @@ import io.varve.metadata.command.CommandBody.RevokeCertificate;
 import io.varve.metadata.command.CommandBody.SetAccessMode;
 import io.varve.metadata.command.CommandBody.SetQuota;
 import io.varve.metadata.command.CommandBody.SetUser;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.machine.SecurityCommands;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import io.varve.simulation.check.AccessKept;
-import io.varve.simulation.client.OperatorView;
 import io.varve.simulation.client.SimOperator;
 import io.varve.simulation.engine.SimRandom;
 import java.nio.ByteBuffer;
@@ -34,13 +32,13 @@ final class AccessTraffic {
     private static final long MILLI = 1_000_000L;
 
     private final World world;
-    private final OperatorView view;
+
     private final SimOperator operator;
     private final SimRandom random;
 
-    AccessTraffic(World world, OperatorView view, SimOperator operator) {
+    AccessTraffic(World world, SimOperator operator) {
         this.world = world;
-        this.view = view;
+
         this.operator = operator;
         this.random = world.random().stream("access");
     }
@@ -56,9 +54,7 @@ final class AccessTraffic {
         if (world.scheduler().now() >= world.plan().shape().faultsEndNanos()) {
             return;
         }
-        if (view.committed().featureLevel() < FeatureRange.ACCESS) {
-            operator.raiseFeatureLevel(FeatureRange.ACCESS);
-        } else if (random.nextInt(4) == 0) {
+        if (random.nextInt(4) == 0) {
             operator.change(random.nextInt(4) == 0 ? "" : ClientPrincipal.USER + AccessKept.INTRUDER, forbidden());
         } else {
             operator.change(ClientPrincipal.OWNER, any());

@@ -168,7 +168,7 @@ final class ClientWorkload implements World.Administration {
         queues.begin();
         devices.begin();
         if (stalls == null) {
-            new AccessTraffic(world, view, operator).begin();
+            new AccessTraffic(world, operator).begin();
         } else {
             stalls.start();
         }

@@ -18,6 +18,7 @@ import io.varve.metadata.controller.ControllerSettings;
 import io.varve.metadata.image.MetadataDelta;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.RequestId;
+import io.varve.metadata.machine.Baseline;
 import io.varve.metadata.runtime.ControllerLoop;
 import io.varve.metadata.runtime.HealingSupport;
 import io.varve.metadata.stream.FeedSettings;
@@ -55,6 +56,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ControlPlane {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final long RAISE_NANOS = 100_000_000;
 
     private final NodeWorld world;
     private final NodeProcess process;
@@ -89,6 +91,18 @@ final class ControlPlane {
         }
         this.client = ControllerClient.start(loops, voters, source, PATIENCE, RunningNode.TASKS);
         this.controller = new Controller(client::execute, source::image, this::randomId);
+        raiseToBaselineSoon();
+    }
+
+    /** Without this, a new cluster would not serve until its last voter has registered. */
+    private void raiseToBaselineSoon() {
+        process.after(RAISE_NANOS, "raise the feature level", null, () -> {
+            if (!Baseline.isReached(source.image())) {
+                var unused = controller
+                        .raiseToBaseline(known.nodes())
+                        .whenComplete((done, failure) -> raiseToBaselineSoon());
+            }
+        });
     }
 
     private static VoterAddress address(int node) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.node;
 
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
@@ -143,7 +142,7 @@ final class DiskDamage {
         count("all replicas of a partition", nodes.add(node) && nodes.containsAll(p.replicas()) ? 1 : 0);
         count("in active segments", isActive ? 1 : 0);
         count("in compacted logs", isCompacted ? 1 : 0);
-        count("below the feature level", image.featureLevel() < FeatureRange.REPAIR ? 1 : 0);
+
         count(kind.name(), 1);
         return true;
     }
@@ -240,7 +239,7 @@ final class DiskDamage {
     }
 
     /**
-     * Below the feature level, only one replica may be damaged (P34). A compacted log (H11) and a producer snapshot need one whole replica. Any
+     * A compacted log (H11) and a producer snapshot need one whole replica. Any
      * other batch needs one flushed copy.
      */
     private boolean keepsACopy(int node, LogId id, PartitionImage p, List<ByteBuffer> lost, boolean needsWholeReplica) {
@@ -249,9 +248,7 @@ final class DiskDamage {
                 .filter(other -> other != node && p.wantedReplicas().contains(other))
                 .filter(other -> p.move().isEmpty() || p.move().get().from().contains(other)) // It may be cancelled.
                 .toList();
-        if (world.log().committed().featureLevel() < FeatureRange.REPAIR) {
-            return world.survives(p, node) && damaged.stream().allMatch(other -> other == node);
-        }
+
         if (needsWholeReplica) {
             return world.survives(p, node) && !damaged.containsAll(others);
         }

@@ -2,7 +2,6 @@
 package io.varve.simulation.node;
 
 import io.varve.metadata.controller.HealingConfig;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.simulation.check.HealingCheck;
@@ -111,8 +110,7 @@ final class HealingTraffic {
             play();
             return;
         }
-        if (image.featureLevel() >= FeatureRange.HEALING
-                && image.brokers().keySet().containsAll(founders)) {
+        if (image.brokers().keySet().containsAll(founders)) {
             if (lacksFree) {
                 operator.createTopic(FREE, world.plan().shape().partitions(), REPLICAS, 0, Durability.FLUSHED);
             }

@@ -4,16 +4,18 @@ package io.varve.simulation.node;
 import io.varve.metadata.MetadataListener;
 import io.varve.metadata.image.MetadataDelta;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.machine.Baseline;
 import io.varve.metadata.stream.MetadataUpdate;
 import java.util.ArrayDeque;
 import java.util.function.Consumer;
 
-/** What a process hears of the metadata: at once; or, where the news is slow, later and in the same order. */
+/** What a process hears of the metadata, from the baseline on: at once; or, where the news is slow, later and in the same order. */
 final class LateMetadata implements MetadataListener {
     private final SimHost host;
     private final NodeLoop loop;
     private final Consumer<MetadataUpdate> follower;
     private final ArrayDeque<MetadataUpdate> late = new ArrayDeque<>();
+    private boolean serves;
 
     LateMetadata(SimHost host, NodeLoop loop, Consumer<MetadataUpdate> follower) {
         this.host = host;
@@ -23,7 +25,7 @@ final class LateMetadata implements MetadataListener {
 
     @Override
     public void onApplied(long index, long term, MetadataDelta delta, MetadataImage now) {
-        deliver(MetadataUpdate.of(delta, now));
+        deliver(serves ? MetadataUpdate.of(delta, now) : MetadataUpdate.reset(now));
     }
 
     @Override
@@ -37,6 +39,10 @@ final class LateMetadata implements MetadataListener {
             throw new IllegalStateException(
                     "node " + host.nodeId() + " runs a release that understands feature levels up to "
                             + host.features().max() + ", and the cluster uses level " + level);
+        }
+        serves = Baseline.isReached(update.image());
+        if (!serves) {
+            return;
         }
         long delay = host.metadataDelayNanos();
         if (delay == 0 && late.isEmpty()) {

@@ -3,7 +3,6 @@ package io.varve.simulation.node;
 
 import io.varve.group.GroupCoordinator;
 import io.varve.metadata.command.MirrorCommand;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.LinkSpec;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MirrorLink;
@@ -158,7 +157,7 @@ final class LinkOperator {
         if (image.topic(GroupCoordinator.TOPIC).isEmpty()) {
             operator.createInternalTopic(GroupCoordinator.TOPIC, GROUP_PARTITIONS, 3, GROUP_BATCH_BYTES);
         }
-        if (known == null && !link.isEmpty() && image.featureLevel() >= FeatureRange.MIRRORING) {
+        if (known == null && !link.isEmpty()) {
             var spec = new LinkSpec(List.of(), LinkSpec.Selection.ALL, LinkSpec.Selection.ALL, overrides, 0, adopts);
             operator.mirror(new MirrorCommand.SetLink(link, MirrorCommand.NEW_LINK, SimSource.CLUSTER_ID, spec));
         }

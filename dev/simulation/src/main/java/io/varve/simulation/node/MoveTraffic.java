@@ -4,7 +4,6 @@ package io.varve.simulation.node;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.BrokerImage.Duty;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.PartitionImage.Move;
@@ -47,9 +46,7 @@ final class MoveTraffic {
     }
 
     void begin(Fault fault) {
-        if (view.committed().featureLevel() < FeatureRange.MOVES) {
-            operator.raiseFeatureLevel(FeatureRange.MOVES);
-        }
+
         switch (fault.what()) {
             case MOVE -> move((int) fault.amount());
             case DUTY -> operator.setDuty(fault.node(), Duty.FOLLOW);

@@ -2,7 +2,6 @@
 package io.varve.simulation.node;
 
 import io.varve.metadata.command.CommandBody;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MqttRoute;
 import io.varve.metadata.image.PartitionImage;
@@ -101,9 +100,7 @@ final class MqttTraffic {
         MetadataImage image = view.committed();
         TopicImage routed = image.topic(topic).orElse(null);
         List<MqttRoute> routes = image.mqttRoutes().list();
-        if (image.featureLevel() < FeatureRange.MQTT) {
-            operator.raiseFeatureLevel(FeatureRange.MQTT);
-        }
+
         if (image.topic(MqttNode.STATE_TOPIC).isEmpty()) {
             operator.createInternalTopic(MqttNode.STATE_TOPIC, SHARDS, REPLICAS, STATE_BATCH_BYTES);
         }

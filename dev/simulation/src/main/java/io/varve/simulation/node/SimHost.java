@@ -167,10 +167,8 @@ public final class SimHost {
         if (nextRelease) {
             return new FeatureRange(1, FeatureRange.SUPPORTED.max() + 1);
         }
-        if (world.plan().precedesRepairs()) {
-            return new FeatureRange(1, FeatureRange.REPAIR - 1);
-        }
-        return upgraded || starts > 1 ? FeatureRange.SUPPORTED : new FeatureRange(1, FeatureRange.MOVES - 1);
+
+        return upgraded || starts > 1 ? FeatureRange.SUPPORTED : new FeatureRange(1, FeatureRange.BASELINE);
     }
 
     /** Whether its later processes announce a feature level above the cluster's, as during an upgrade. */

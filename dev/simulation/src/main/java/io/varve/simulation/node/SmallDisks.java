@@ -2,7 +2,6 @@
 package io.varve.simulation.node;
 
 import io.varve.metadata.DiskSpace;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.simulation.check.Violation;
 import io.varve.simulation.engine.SimRandom;
@@ -75,12 +74,10 @@ final class SmallDisks {
         world.scheduler().after(CHECK_NANOS, "disk checks", this::check);
     }
 
-    /** Returns a replica that still has records which its leader has deleted. Below the feature level, a full follower may keep them. */
+    /** Returns a replica that still has records which its leader has deleted. */
     private Optional<Violation> undeleted(RunningNode node) {
         MetadataImage image = world.log().committed();
-        if (image.featureLevel() < FeatureRange.FULL_DISKS) {
-            return Optional.empty();
-        }
+
         for (HostedReplica replica : node.replicas().watch().all()) {
             LogId id = replica.log().id();
             long leaderStart = image.partition(id.topicId(), id.partition())

@@ -143,7 +143,6 @@ final class Coverage {
         return List.of(
                 "damage: all replicas of a partition",
                 "damage: in compacted logs",
-                "damage: below the feature level",
                 "damage: crashes planned in a patch",
                 "damage: patches",
                 "damage: final values compared");

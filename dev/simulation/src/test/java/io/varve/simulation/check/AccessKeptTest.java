@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class AccessKeptTest {
     private final MetadataMachine machine = new MetadataMachine();
     private final Checker checker = FakeCluster.healthy().checker;
-    private MetadataImage image = MetadataImage.EMPTY.plus(new FeatureRecord(FeatureRange.ACCESS));
+    private MetadataImage image = MetadataImage.EMPTY.plus(new FeatureRecord(FeatureRange.BASELINE));
 
     private CommandResult apply(String principal, CommandBody body) {
         var applied = machine.apply(

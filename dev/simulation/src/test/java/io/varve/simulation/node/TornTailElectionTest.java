@@ -5,7 +5,6 @@ import static io.varve.simulation.node.ScriptedCluster.TOPIC;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
@@ -15,7 +14,6 @@ import io.varve.simulation.check.BatchId;
 import io.varve.simulation.check.Sending;
 import io.varve.simulation.client.ClientAnswer;
 import io.varve.simulation.client.ClientRequest;
-import io.varve.simulation.client.SimOperator;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -37,7 +35,7 @@ class TornTailElectionTest {
 
     @Test
     void shouldElectTheIntactMemberAlthoughTheDamagedOneReturnsFirst() {
-        upgrade();
+
         int damaged = partition().replicas().get(0);
         int intact = partition().replicas().get(1);
         int behind = partition().replicas().get(2);
@@ -64,19 +62,6 @@ class TornTailElectionTest {
 
     private PartitionImage partition() {
         return cluster.partition(TOPIC);
-    }
-
-    /** The scripted cluster begins with an old release, and a restart installs the current one. */
-    private void upgrade() {
-        List<Integer> nodes = partition().replicas();
-        for (int node : nodes) {
-            powerOff(node);
-            powerOn(node);
-            cluster.run(5_000);
-        }
-        new SimOperator(world.newClient(), nodes, world.operatorView()).raiseFeatureLevel(FeatureRange.REPAIR);
-        cluster.run(2_000);
-        assertThat(world.log().committed().featureLevel()).isEqualTo(FeatureRange.REPAIR);
     }
 
     private void powerOff(int node) {
