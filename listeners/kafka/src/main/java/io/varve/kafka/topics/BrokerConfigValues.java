@@ -28,7 +28,6 @@ import org.jspecify.annotations.Nullable;
 /** A node's settings under their own names, and under the names that programs read from a Kafka broker. Only cluster configs are writable. */
 final class BrokerConfigValues {
     private static final String TOPIC_DEFAULT = "topic.default.";
-    private static final String AUTO_CREATE = "auto.create.topics.enable";
 
     private final Map<String, ConfigValue> settings = new TreeMap<>();
     private final SortedMap<String, DescribeConfigsResourceResult> values = new TreeMap<>();
@@ -73,8 +72,7 @@ final class BrokerConfigValues {
         alias("log.dirs", "storage.directories", ConfigType.STRING);
         alias("log.retention.check.interval.ms", "retention.check.interval.ms", ConfigType.LONG);
         alias("transaction.max.timeout.ms", "transaction.max.timeout.ms", ConfigType.INT);
-        add(AUTO_CREATE, "false", ConfigType.BOOLEAN, null); // A node of the previous release lacks the setting.
-        alias(AUTO_CREATE, AUTO_CREATE, ConfigType.BOOLEAN);
+        alias("auto.create.topics.enable", "auto.create.topics.enable", ConfigType.BOOLEAN);
     }
 
     private void addTopicDefaults() {
