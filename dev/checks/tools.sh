@@ -14,7 +14,7 @@ need_tools() { # TOOL...
       npm) from_conda_forge nodejs npx nodejs=26 ;;
       go) command -v gofmt > /dev/null || packages+=(golang-go) ;;
       browser) packages+=(chromium chromium-driver fonts-dejavu-core) ;;
-      loop-devices) packages+=(e2fsprogs util-linux mount) ;;
+      loop-devices) packages+=(e2fsprogs xfsprogs util-linux mount) ;;
       python-grpc) packages+=(python3-grpcio python3-protobuf protobuf-compiler protobuf-compiler-grpc libprotobuf-dev) ;;
       go-grpc)
         # With the default version 1.3 of the older protobuf library, gRPC cannot encode what protoc-gen-go generates.

@@ -134,14 +134,23 @@ public interface DataDirectory extends AutoCloseable {
      */
     void storeTimers();
 
-    /** Deletes the logs that {@link #setAside} moved before a time, and returns their number. */
-    int deleteStrays(long beforeMillis) throws LogException;
+    /** Deletes the oldest of the logs that {@link #setAside} moved before a time, and returns whether there was one. */
+    boolean deleteOldestStray(long beforeMillis) throws LogException;
 
     /** Removes the batches that are older than four calls from the journal, and deletes {@code journal.damaged} once every log is repaired (H23). */
     void eraseJournal() throws LogException;
 
-    /** Durably writes the checkpoints of all logs. Recovery starts from the recovery points of the last checkpoint. */
+    /**
+     * Durably writes the checkpoints of all logs. Recovery starts from the recovery points of the last checkpoint. On a full disk it fails,
+     * and leaves the ballast to deletions (H15).
+     */
     void checkpoint() throws LogException;
+
+    /**
+     * Returns the operating system's words if the disk has refused any call for lack of space, inodes or quota, and still refuses a probe of a
+     * few small files (H14). Without such a refusal, it does no I/O.
+     */
+    Optional<String> probeSpace() throws LogException;
 
     /** Returns the number of bytes that this process can still write to the file system. */
     long freeBytes() throws LogException;

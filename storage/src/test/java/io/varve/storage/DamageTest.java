@@ -51,7 +51,7 @@ class DamageTest extends LogFixture {
             records.addAll(List.of(base + ":a" + base, base + 1 + ":b" + base));
         }
         files.crash();
-        files.cut(Directories.ROOT.resolve(".ballast"), 0); // copied thousands of times below
+        Directories.deleteBallast(files); // copied thousands of times below
         assertThat(files.list(FOLDER).stream().filter(name -> name.endsWith(".log")))
                 .hasSize(3);
         Logger root = (Logger) LoggerFactory.getLogger("io.varve.storage.segment.LogRecovery");

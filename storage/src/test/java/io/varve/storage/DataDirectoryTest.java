@@ -145,8 +145,8 @@ class DataDirectoryTest {
             assertThat(directory.logs()).isEmpty();
             Path stray = root.resolve("logs").resolve(Directories.LOG + ".1000000.stray");
             assertThat(stray).exists();
-            assertThat(directory.deleteStrays(1_000_000)).isZero();
-            assertThat(directory.deleteStrays(1_000_001)).isOne();
+            assertThat(directory.deleteOldestStray(1_000_000)).isFalse();
+            assertThat(directory.deleteOldestStray(1_000_001)).isTrue();
             assertThat(Files.exists(stray, LinkOption.NOFOLLOW_LINKS)).isFalse();
         }
     }

@@ -56,6 +56,11 @@ final class Directories {
         }
     }
 
+    static void deleteBallast(SimFs files) {
+        files.remove(ROOT.resolve(".ballast"));
+        files.remove(ROOT.resolve(".snapshots.ballast"));
+    }
+
     /** One pass of retention, as a leader makes it. */
     static long retain(PartitionLog log, long nowMillis, long highWatermark) throws LogException {
         return log.expireBelow(log.retentionStart(Ages.at(nowMillis), highWatermark), highWatermark)

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.varve.storage.LogException.Kind;
 import io.varve.storage.testkit.SimFs;
 import io.varve.storage.testkit.SimFs.Operation;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -65,15 +66,121 @@ class FullDiskTest extends LogFixture {
     }
 
     @Test
-    void shouldDeleteSealedSegmentsEvenIfTheActiveOneCannotBeRolled() throws Exception { // H15
+    void shouldApplyRetentionAlthoughADueSegmentCannotBeRolled() throws Exception { // H15
         appendRecords(30);
-        int segments = log.segmentCount();
-        files.failWith("No space left on device");
-        files.failAfter(Operation.OPEN, 4); // after the checkpoint and the two index files
-        assertThatThrownBy(() -> pool.directly(() -> log.advanceLogStart(32, 32).join()))
+        pool.directly(() -> log.tidy(0, 1).join());
+        log.configure(SETTINGS.withRetention(1, LogSettings.UNLIMITED));
+        useAllInodes();
+
+        pool.directly(() -> log.tidy(SETTINGS.segmentAge().toNanos(), 1).join());
+        pool.directly(() -> Directories.retain(log, 1, 32));
+        pool.drain();
+
+        assertThat(filesNamed(".log")).hasSize(1);
+        assertThat(listener.heard).noneMatch(event -> event.startsWith("failure"));
+    }
+
+    private void useAllInodes() {
+        files.setFilesMax(files.files().size());
+    }
+
+    @Test
+    void shouldFreeALogOfOneSegmentWithoutAFreeInode() throws Exception { // H15
+        useAllInodes();
+
+        log.writeStartSnapshot(2, ByteBuffer.allocate(100));
+        pool.directly(() -> log.advanceLogStart(2, 2).join());
+        pool.drain();
+
+        assertThat(filesNamed(".log")).containsExactly(FOLDER.resolve("00000000000000000002.log"));
+        assertThat(log.failure()).isEmpty();
+    }
+
+    @Test
+    void shouldCompleteADeletionThatTheDiskHasRefused() throws Exception { // H15
+        appendRecords(30);
+        Directories.deleteBallast(files);
+        fillDisk(0);
+        assertThatThrownBy(() -> pool.directly(() -> log.expireBelow(32, 32).join()))
                 .hasMessageContaining("No space left");
-        assertThat(segments).isGreaterThan(1);
-        assertThat(log.segmentCount()).isOne();
+
+        fillDisk(1000);
+        pool.directly(() -> log.tidy(0, 1).join());
+        pool.drain();
+
+        assertThat(log.sizeBytes()).isZero();
+        assertThat(filesNamed(".log")).hasSize(1);
+    }
+
+    @Test
+    void shouldKeepTheBallastForDeletionsWhileAnotherProgramTakesEveryFreeByte() throws Exception { // H15
+        appendRecords(30);
+        fillDisk(0);
+        assertFails(Kind.DISK_FULL, directory::checkpoint);
+
+        for (long start = 10; start <= 30; start += 10) {
+            fillDisk(0);
+            long to = start;
+            int before = log.segmentCount();
+            pool.directly(() -> log.advanceLogStart(to, 32).join());
+            pool.drain();
+            assertThat(log.segmentCount()).isLessThan(before);
+        }
+    }
+
+    @Test
+    void shouldBeginALeaderEpochOnAFullDisk() throws Exception { // H15
+        fillDisk(0);
+        log.assignEpoch(2, 2);
+
+        pool.directly(() -> log.tidy(0, 1).join());
+
+        assertThat(log.failure()).isEmpty();
+    }
+
+    @Test
+    void shouldBeFullFromARefusedCallUntilAProbeSucceeds() throws Exception { // H14
+        assertThat(directory.probeSpace()).isEmpty();
+        useAllInodes();
+        assertFails(Kind.DISK_FULL, () -> log.writeProducerSnapshot(2, ByteBuffer.allocate(1)));
+
+        assertThat(directory.freeBytes()).isPositive();
+        assertThat(directory.probeSpace()).contains("No space left on device");
+        files.setFilesMax(files.files().size() + 1);
+        assertThat(directory.probeSpace()).as("one inode lets no log roll").isPresent();
+
+        files.setFilesMax(Integer.MAX_VALUE);
+        assertThat(directory.probeSpace()).isEmpty();
+        assertThat(files.files().keySet()).noneMatch(path -> path.toString().endsWith(".tmp"));
+    }
+
+    @Test
+    void shouldCountAnExceededQuotaAsAFullDisk() throws Exception { // H14
+        files.failWith("Disk quota exceeded");
+        files.failOneIn(Operation.WRITE, 1);
+        append(log, 1, "c");
+        pool.drain();
+
+        assertThat(directory.probeSpace())
+                .hasValueSatisfying(why -> assertThat(why).contains("quota"));
+        files.clearFaults();
+        assertThat(directory.probeSpace()).isEmpty();
+    }
+
+    @Test
+    void shouldDeleteALogWithoutAFreeByteOrABallast() throws Exception { // H15
+        appendRecords(30);
+        Directories.deleteBallast(files);
+        fillDisk(0);
+
+        delete(Directories.LOG);
+
+        assertThat(filesNamed("")).isEmpty();
+        files.losePower();
+        files.setCapacityBytes(Long.MAX_VALUE);
+        assertThat(pool.directly(() -> Directories.open(files, Directories.ROOT, SETTINGS, pool))
+                        .logs())
+                .isEmpty();
     }
 
     @Test
@@ -165,12 +272,12 @@ class FullDiskTest extends LogFixture {
         assertThat(files.files().keySet().stream().map(Path::toString))
                 .noneMatch(path -> path.contains(Directories.LOG.toString()));
         Path ballast = Directories.ROOT.resolve(".ballast");
-        assertThat(files.files()).doesNotContainKey(ballast);
+        assertThat(files.contents(ballast)).hasSizeLessThan(256 << 10);
 
         files.setCapacityBytes(Long.MAX_VALUE);
         pool.directly(() -> directory.create(Directories.LOG, SETTINGS));
         pool.run(directory::checkpoint);
-        assertThat(files.files()).as("for the next time").containsKey(ballast);
+        assertThat(files.contents(ballast)).as("for the next time").hasSize(256 << 10);
     }
 
     @Test
@@ -188,16 +295,13 @@ class FullDiskTest extends LogFixture {
 
     @Test
     void shouldDoLaterWhatAFullDiskRefusesOfADeletion() throws Exception {
-        LogId other = new LogId(Directories.LOG.topicId(), 7);
-        pool.directly(() -> directory.create(other, SETTINGS));
-        fillDisk(0);
-        delete(other); // which takes what was kept for that
-        fillDisk(0);
+        files.failWith("No space left on device");
+        files.failOneIn(Operation.WRITE, 1);
         assertFails(Kind.DISK_FULL, () -> delete(Directories.LOG));
         assertThatThrownBy(() -> pool.directly(() -> directory.create(Directories.LOG, SETTINGS)))
                 .hasMessageContaining("is being removed");
 
-        files.setCapacityBytes(Long.MAX_VALUE);
+        files.clearFaults();
         delete(Directories.LOG);
         PartitionLog next = pool.directly(() -> directory.create(Directories.LOG, SETTINGS));
         assertThat(next.stagedEndOffset()).isZero();

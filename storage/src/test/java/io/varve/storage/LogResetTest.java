@@ -212,7 +212,7 @@ class LogResetTest extends LogFixture {
     /** Interrupts a reset to offset 500, and opens the log again after a power loss. Returns whether the reset had completed. */
     private boolean resetWithSnapshot(Interruption interruption, int operations) throws Exception {
         if (interruption == Interruption.FULL_DISK) {
-            files.delete(Directories.ROOT.resolve(".ballast"));
+            Directories.deleteBallast(files);
             files.failAfter(Operation.WRITE, operations);
             files.failWith("No space left on device");
         } else {
@@ -231,7 +231,7 @@ class LogResetTest extends LogFixture {
 
     @Test
     void shouldStayAsItIsWhenTheDiskIsFullBeforeAnythingIsGone() throws Exception {
-        files.delete(Directories.ROOT.resolve(".ballast"));
+        Directories.deleteBallast(files);
         files.failAfter(Operation.WRITE, 1);
         files.failWith("No space left on device");
         assertThat(done(log.resetTo(100, null))).isNull();
@@ -256,7 +256,7 @@ class LogResetTest extends LogFixture {
     void shouldBeReopenedEmptyAtItsNewStartWhenTheDiskIsFullAtTheEnd() throws Exception {
         Directories.Listener listener = new Directories.Listener();
         log.attach(listener);
-        files.delete(Directories.ROOT.resolve(".ballast"));
+        Directories.deleteBallast(files);
         files.failAfter(Operation.WRITE, 3); // checkpoint, epochs, checkpoint
         files.failWith("No space left on device");
         assertThat(done(log.resetTo(100, null))).isNull();

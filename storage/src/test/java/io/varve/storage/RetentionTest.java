@@ -131,8 +131,7 @@ class RetentionTest extends LogFixture {
     @Test
     void shouldMakeItsStartDurableBeforeAReopeningRemovesSegments() throws Exception {
         log.configure(SETTINGS.withRetention(NOTHING_ELSE, 100));
-        files.setCapacityBytes(files.usedBytes());
-        directory.checkpoint(); // takes the ballast
+        Directories.deleteBallast(files);
         files.setCapacityBytes(files.usedBytes());
         assertThatThrownBy(() -> retain(log, 9999, 10)).hasMessageContaining("checkpoints");
         log.stage(at(10, 1, produced(9999, "no room")));

@@ -48,7 +48,7 @@ class StorageCheckTest extends LogFixture {
     @Test
     void shouldFindEveryFlippedBitOfEveryFile() throws Exception {
         for (Path path : files.files().keySet()) {
-            boolean silent = path.endsWith(".ballast") || path.endsWith(".lock");
+            boolean silent = path.toString().endsWith(".ballast") || path.endsWith(".lock");
             int header = path.endsWith("catalogue") || path.endsWith("epochs") ? 16 : 0;
             for (int i = 0; i < files.contents(path).length && !silent; i++) {
                 boolean reserved = header > 0 && i >= 12 && i < header;

@@ -20,7 +20,8 @@ import org.slf4j.LoggerFactory;
  * throttled. Below the hard one, appends are refused, which leaves room for checkpoints, deletions and the metadata log. <i>Thread-safe.</i>
  *
  * <p>The state is SOFT below the soft watermark, and FULL below the hard one. To avoid flapping, FULL ends only when free space is an eighth above
- * the hard watermark. OFFLINE never ends.
+ * the hard watermark. It is also FULL while the disk refuses writes although it has
+ * free bytes, as it does without inodes or beyond a quota. OFFLINE never ends.
  *
  * <p>Internal topics may use a quarter of the space that remains, so that applications can drain and commit (H14), and compaction half of it (H16).
  * Both shares are of the space that really remains, because a burst or another program can take the disk far below the watermark at once.
@@ -42,6 +43,7 @@ public final class DiskWatch implements AppendGate {
     private long reservedBytes; // guarded by this
     private long reserveBytes; // guarded by this; the most that was free since the disk became full, up to the hard
     // watermark
+    private String refused = ""; // guarded by this; why the disk has refused a write and the latest probe
     private boolean stopsInternalTopics; // guarded by this
 
     /** The condition of the disk. */
@@ -151,6 +153,12 @@ public final class DiskWatch implements AppendGate {
         totalBytes = directory.toFile().getTotalSpace();
     }
 
+    /** Takes a new measurement, together with the result of {@link io.varve.storage.DataDirectory#probeSpace}. */
+    public synchronized void update(long measuredFreeBytes, Optional<String> refusal) {
+        refused = refusal.orElse("");
+        update(measuredFreeBytes);
+    }
+
     /** Takes a new measurement. */
     public synchronized void update(long measuredFreeBytes) {
         Measurement before = now;
@@ -174,7 +182,8 @@ public final class DiskWatch implements AppendGate {
         long hard = config.hardFreeBytes();
         reserveBytes = state == State.FULL ? Math.min(hard, Math.max(reserveBytes, Math.max(free, hard / 16))) : 0;
         long floor = reserveBytes - reserveBytes / (stopsInternalTopics ? 8 : 4);
-        stopsInternalTopics = free < floor - reservedBytes; // Reserved space is free again when the work ends.
+        // Reserved space is free again when the work ends.
+        stopsInternalTopics = !refused.isEmpty() || free < floor - reservedBytes;
     }
 
     private void changed(State next, State before, String message) {
@@ -217,6 +226,10 @@ public final class DiskWatch implements AppendGate {
     }
 
     private String message(State state, long free) {
+        if (!refused.isEmpty() && free >= resumeFreeBytes()) {
+            return "%s has %s free, but a write failed with '%s', so it refuses appends until a test write succeeds; check its inodes and its quota"
+                    .formatted(subject, Sizes.of(free), refused);
+        }
         return switch (state) {
             case OK, OFFLINE -> "";
             case SOFT ->
@@ -241,7 +254,7 @@ public final class DiskWatch implements AppendGate {
 
     private State next(State before, long free) {
         long enough = before == State.FULL ? resumeFreeBytes() : config.hardFreeBytes();
-        if (free < enough) {
+        if (free < enough || !refused.isEmpty()) {
             return State.FULL;
         }
         return free < config.softFreeBytes() ? State.SOFT : State.OK;

@@ -15,6 +15,7 @@ import io.varve.storage.Durability;
 import io.varve.storage.LogException;
 import io.varve.storage.LogId;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,14 +45,16 @@ public record Upkeep(
         FirstSegments firstSegments = new FirstSegments(disk);
         timer.every("freeing a full disk", FULL_DISK_CHECK, whileOnline(() -> freeFullDisk(firstSegments)));
         timer.every("timed flush", intervals.flush(), whileOnline(this::flush));
-        timer.every("checkpoint", intervals.checkpoint(), whileOnline(directory::checkpoint));
+        timer.every("checkpoint", intervals.checkpoint(), whileOnline(this::checkpoint));
         timer.every("storing timers", STORE_TIMERS, whileOnline(directory::storeTimers));
         timer.every("deleting stray logs", FIRST_CHECK, STRAY_CHECK, whileOnline(this::deleteStrays));
     }
 
     /** Measures free space now. */
     public void checkDisk() throws LogException {
-        disk.update(directory.freeBytes());
+        // An offline directory is not written again (P36).
+        Optional<String> refusal = directory.failure().isEmpty() ? directory.probeSpace() : Optional.empty();
+        disk.update(directory.freeBytes(), refusal);
         disk.measureSize();
     }
 
@@ -59,6 +62,7 @@ public record Upkeep(
     private void freeFullDisk(FirstSegments firstSegments) throws LogException {
         boolean isFull = disk.now().state() == DiskWatch.State.FULL;
         if (isFull) {
+            deleteStrays();
             firstSegments.shrink(
                     partitions.all().stream().map(HostedPartition::log).toList());
         }
@@ -111,10 +115,21 @@ public record Upkeep(
         }
     }
 
+    private void checkpoint() throws LogException {
+        try {
+            directory.checkpoint();
+        } catch (LogException e) {
+            if (e.kind() != LogException.Kind.DISK_FULL) { // Health reports that already.
+                throw e;
+            }
+        }
+    }
+
+    /** H15: a topic that was deleted while the node was down is a stray too, so a full disk keeps none for longer than it can afford. */
     private void deleteStrays() throws LogException {
-        int deleted = directory.deleteStrays(clock.ages().cutoff(STRAY_AGE.toMillis()));
-        if (deleted > 0) {
-            LOG.info("deleted {} stray logs that were set aside more than a day ago", deleted);
+        long expired = clock.ages().cutoff(STRAY_AGE.toMillis());
+        while (directory.deleteOldestStray(disk.now().state() == DiskWatch.State.FULL ? Long.MAX_VALUE : expired)) {
+            checkDisk();
         }
     }
 

@@ -166,4 +166,17 @@ class DiskWatchTest {
         assertThat(health.isAlive()).as("only a restart can help").isFalse();
         assertThat(health.problems()).singleElement().extracting("reason").isEqualTo("KAFKA_STORAGE_ERROR");
     }
+
+    @Test
+    void shouldBeFullForAllTopicsWhileTheDiskRefusesWritesDespiteFreeBytes() { // H14
+        disk.update(1 << 20, Optional.of("Disk quota exceeded"));
+
+        assertThat(disk.refusal()).contains("/var/lib/varve", "Disk quota exceeded");
+        assertThat(health.warnings()).singleElement().extracting("reason").isEqualTo("DISK_FULL");
+        disk.update(1 << 20, Optional.empty());
+        assertThat(notifications).hasSize(2).endsWith(Optional.empty());
+        assertThat(notifications.getFirst().orElseThrow())
+                .extracting("stopsInternalTopics")
+                .isEqualTo(true);
+    }
 }

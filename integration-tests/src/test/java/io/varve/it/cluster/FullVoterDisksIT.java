@@ -155,6 +155,7 @@ class FullVoterDisksIT {
     private void fill(Collection<Integer> ids) throws IOException {
         for (int id : ids) {
             Files.delete(disks.of(id).directory().resolve("data/.ballast"));
+            Files.deleteIfExists(disks.of(id).directory().resolve("data/.snapshots.ballast"));
             disks.of(id).fillCompletely();
         }
     }

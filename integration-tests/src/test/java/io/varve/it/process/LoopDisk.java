@@ -14,9 +14,10 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
- * A small ext4 file system in a file. It can lose its power: what was not forced is gone, as ext4's own shutdown request does it; it can be filled; and
+ * A small file system in a file, ext4 by default. It can lose its power: what was not forced is gone, as ext4's own shutdown request does it; it can be filled; and
  * it can fail, which makes it read-only under whoever uses it. Needs root and loop devices. Confined to one thread.
  */
 public final class LoopDisk implements AutoCloseable {
@@ -25,10 +26,12 @@ public final class LoopDisk implements AutoCloseable {
 
     private final Path image;
     private final Path mountPoint;
+    private final String mountOptions;
     private String device = "";
     private boolean mounted;
 
-    private LoopDisk(Path image, Path mountPoint) {
+    private LoopDisk(Path image, Path mountPoint, String mountOptions) {
+        this.mountOptions = mountOptions;
         this.image = image;
         this.mountPoint = mountPoint;
     }
@@ -64,12 +67,26 @@ public final class LoopDisk implements AutoCloseable {
 
     /** Makes and mounts a disk in {@code parent}. */
     public static LoopDisk create(Path parent, int sizeMib) throws IOException {
+        return create(parent, sizeMib, "mkfs.ext4 -q -F -m 0", MOUNT_OPTIONS);
+    }
+
+    public static LoopDisk withInodes(Path parent, int sizeMib, int inodes) throws IOException {
+        return create(parent, sizeMib, "mkfs.ext4 -q -F -m 0 -N " + inodes, MOUNT_OPTIONS);
+    }
+
+    /** Unlike ext4, a full XFS creates no file either. Such a disk can only be filled, and needs at least 300 MiB. */
+    public static LoopDisk xfs(Path parent, int sizeMib) throws IOException {
+        return create(parent, sizeMib, "mkfs.xfs -q -f", "defaults");
+    }
+
+    private static LoopDisk create(Path parent, int sizeMib, String mkfs, String mountOptions) throws IOException {
         Path image = parent.resolve("disk.img");
         try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
             file.setLength((long) sizeMib << 20);
         }
-        Commands.run(List.of("mkfs.ext4", "-q", "-F", "-m", "0", image.toString()));
-        LoopDisk disk = new LoopDisk(image, Files.createDirectories(parent.resolve("disk")));
+        Commands.run(Stream.concat(Stream.of(mkfs.split(" ")), Stream.of(image.toString()))
+                .toList());
+        LoopDisk disk = new LoopDisk(image, Files.createDirectories(parent.resolve("disk")), mountOptions);
         disk.mount();
         return disk;
     }
@@ -137,6 +154,21 @@ public final class LoopDisk implements AutoCloseable {
         }
     }
 
+    /** Creates empty files in a new directory until the disk refuses one, and returns that directory. */
+    public Path takeAllInodes() throws IOException {
+        Path taken = Files.createTempDirectory(mountPoint, "inodes");
+        try {
+            for (int i = 0; ; i++) {
+                Files.createFile(taken.resolve(Integer.toString(i)));
+            }
+        } catch (IOException e) {
+            if (!String.valueOf(e.getMessage()).contains("No space left")) {
+                throw e;
+            }
+            return taken;
+        }
+    }
+
     /** Gives back what {@link #fillUpTo} took. */
     public void giveBack() throws IOException {
         Files.delete(ballast());
@@ -201,7 +233,7 @@ public final class LoopDisk implements AutoCloseable {
         // would give us the same file system again, which has lost its power for good.
         device = Commands.run(List.of("losetup", "--find", "--show", image.toString()))
                 .strip();
-        Commands.run(List.of("mount", "-o", MOUNT_OPTIONS, device, mountPoint.toString()));
+        Commands.run(List.of("mount", "-o", mountOptions, device, mountPoint.toString()));
         mounted = true;
     }
 

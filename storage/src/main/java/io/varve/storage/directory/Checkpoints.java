@@ -1,13 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.directory;
 
-import io.varve.storage.LogException;
-import io.varve.storage.LogException.Kind;
 import io.varve.storage.LogId;
 import io.varve.storage.file.FileStore;
-import io.varve.storage.file.FileStore.Mode;
 import io.varve.storage.file.SmallFile;
-import io.varve.storage.file.StoreFile;
 import io.varve.storage.segment.Checkpoint;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -21,25 +17,16 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The checkpoint file. For each log it stores the topic id, the partition (int32), and the high watermark, recovery point and log start
  * offset (each int64).
  *
- * <p>A ballast file next to it has room for two such files, and is deleted when the disk is full. Only deleting data can free space, but no data may be deleted before a
- * checkpoint or a catalogue entry has been written, and those need space too.
- *
  * <p><i>Thread-safe.</i>
  */
 final class Checkpoints {
-    private static final Logger LOG = LoggerFactory.getLogger(Checkpoints.class);
     private static final long MAGIC = 0x5652_5643_484b_5031L; // VRVCHKP1
     private static final int ENTRY_BYTES = 2 * Long.BYTES + Integer.BYTES + 3 * Long.BYTES;
-    private static final int BALLAST_BYTES_MIN = 256 << 10;
-    /** The ballast is recreated only with this much free space, because with less the logs need it more. */
-    private static final int ROOM_FOR_BALLAST_BYTES = 64 * BALLAST_BYTES_MIN;
 
     /** The logs whose checkpoints the file stores. */
     interface Source {
@@ -52,20 +39,16 @@ final class Checkpoints {
 
     private final FileStore files;
     private final Path path;
-    private final Path ballast;
     private final AtomicLong requests = new AtomicLong();
     /** The removed logs that the file may still list. */
     private final Set<LogId> removedLogs = ConcurrentHashMap.newKeySet();
 
     private long coveredRequest; // guarded by this; the last request that a completed write covers
     private @Nullable ByteBuffer lastContent; // guarded by this
-    private boolean ballastReleased; // guarded by this; true until there is room to recreate it
-    private int ballastBytes = BALLAST_BYTES_MIN; // guarded by this
 
     Checkpoints(FileStore files, Path directory) {
         this.files = files;
         path = directory.resolve("checkpoints");
-        ballast = directory.resolve(".ballast");
     }
 
     /** Returns the stored checkpoints, or empty if the file is missing or damaged. */
@@ -128,31 +111,13 @@ final class Checkpoints {
             return;
         }
         lastContent = null; // after a failure, the file may have the old or the new content
-        try {
-            SmallFile.replace(files, path, MAGIC, content);
-        } catch (IOException e) {
-            if (!releaseBallastIfFull(e)) {
-                throw e;
-            }
-            SmallFile.replace(files, path, MAGIC, content);
-        }
+        SmallFile.replace(files, path, MAGIC, content);
         lastContent = content;
-        boolean hasOutgrown = 2L * content.limit() > ballastBytes; // H15
-        if ((ballastReleased || hasOutgrown) && files.freeBytes(path) > ROOM_FOR_BALLAST_BYTES) {
-            ballastBytes = Math.max(ballastBytes, hasOutgrown ? 3 * content.limit() : 0);
-            ensureBallast();
-        }
     }
 
-    /** Deletes the ballast if {@code failure} is a full disk. Returns whether it did, in which case the caller should retry. */
-    synchronized boolean releaseBallastIfFull(IOException failure) throws IOException {
-        if (LogException.of("checkpoint", failure).kind() != Kind.DISK_FULL || !files.exists(ballast)) {
-            return false;
-        }
-        LOG.warn("{}: the disk is full; deleting the ballast file to make room", path);
-        files.delete(ballast);
-        ballastReleased = true;
-        return true;
+    /** Returns the size of the checkpoints that were written last. */
+    synchronized int sizeBytes() {
+        return lastContent == null ? 0 : lastContent.limit();
     }
 
     /** Returns whether the file can be read. If not, the next {@link #write} replaces it even if no checkpoint has changed. */
@@ -162,23 +127,5 @@ final class Checkpoints {
             lastContent = null;
         }
         return intact;
-    }
-
-    /** Creates the ballast if it is missing and there is room for it. */
-    synchronized void ensureBallast() {
-        try {
-            if (!files.exists(ballast) || ballastBytes > BALLAST_BYTES_MIN) {
-                try (StoreFile file = files.open(ballast, Mode.REPLACE)) {
-                    file.writeFully(ByteBuffer.allocate(ballastBytes), 0);
-                }
-            }
-            ballastReleased = false;
-        } catch (IOException e) {
-            try {
-                files.delete(ballast); // a partial ballast only wastes space
-            } catch (IOException deleteFailure) {
-                LOG.warn("{}: {}", ballast, deleteFailure.toString());
-            }
-        }
     }
 }

@@ -118,19 +118,21 @@ final class LogFolders {
         }
     }
 
-    int deleteStrays(long beforeMillis) throws LogException {
-        int count = 0;
+    boolean deleteOldestStray(long beforeMillis) throws LogException {
         try {
             for (MovedLog each : setAside(STRAY)) {
                 if (each.millis < beforeMillis) {
                     deleteFolder(logs.resolve(each.name));
-                    count++;
+                    if (!files.exists(logs.resolve(each.name))) {
+                        LOG.info("deleted {}, a log that the cluster metadata does not know", logs.resolve(each.name));
+                        return true;
+                    }
                 }
             }
+            return false;
         } catch (IOException e) {
             throw LogException.of(logs + ": deleting logs that were moved aside", e);
         }
-        return count;
     }
 
     /** Returns the directories of the replaced copies of each log, newest first. */

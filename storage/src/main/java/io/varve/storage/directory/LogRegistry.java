@@ -9,6 +9,8 @@ import io.varve.storage.LogException.Kind;
 import io.varve.storage.LogId;
 import io.varve.storage.LogSettings;
 import io.varve.storage.PartitionLog;
+import io.varve.storage.file.FullDisk;
+import io.varve.storage.file.IoAction;
 import io.varve.storage.segment.Checkpoint;
 import io.varve.storage.segment.EpochChain;
 import io.varve.storage.segment.SegmentedLog;
@@ -155,7 +157,7 @@ final class LogRegistry implements Checkpoints.Source {
                     SegmentedLog.open(id, directory, damaged.settings(), Checkpoint.NONE, EpochChain.EMPTY);
             logs.put(id, fresh); // first, so that every checkpoint has an entry for this id
             damagedCheckpoints.remove(id);
-            directory.checkpoint();
+            directory.checkpointChange();
             return fresh;
         } catch (IOException e) {
             throw directory.failed("recreating log " + id, e);
@@ -178,7 +180,7 @@ final class LogRegistry implements Checkpoints.Source {
             logs.put(id, resumed);
             if (resumed.damage().isEmpty()) {
                 damagedCheckpoints.remove(id);
-                directory.checkpoint();
+                directory.checkpointChange();
             }
             return resumed;
         } catch (IOException e) {
@@ -210,11 +212,11 @@ final class LogRegistry implements Checkpoints.Source {
                     directory.await(log.abandon());
                     removing.add(id);
                 }
-                unregister(id);
+                unregister(id, files);
                 logs.remove(id);
             }
             files.run();
-            epochs.truncate(id, 0);
+            directory.truncateEpochs(id, 0);
             damagedCheckpoints.remove(id);
             checkpoints.markRemoved(id);
             removing.remove(id);
@@ -223,13 +225,17 @@ final class LogRegistry implements Checkpoints.Source {
         }
     }
 
-    private void unregister(LogId id) throws IOException {
+    private void unregister(LogId id, IoAction files) throws IOException {
         try {
-            recordRemoval(id);
+            directory.borrowBallast(() -> recordRemoval(id));
         } catch (IOException e) {
-            if (!checkpoints.releaseBallastIfFull(e)) {
+            if (!FullDisk.isCauseOf(e)) {
                 throw e;
             }
+            // H15: another program has taken the room of the ballast too, so only the log's own files can make room.
+            // After a
+            // crash in between, the next start finds the log damaged or empty, and the metadata has it removed again.
+            files.run();
             recordRemoval(id);
         }
     }

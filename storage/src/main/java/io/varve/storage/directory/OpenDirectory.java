@@ -14,6 +14,7 @@ import io.varve.storage.LogSettings;
 import io.varve.storage.PartitionLog;
 import io.varve.storage.ScrubPosition;
 import io.varve.storage.file.FileStore;
+import io.varve.storage.file.IoAction;
 import io.varve.storage.journal.Journal;
 import io.varve.storage.segment.Checkpoint;
 import io.varve.storage.segment.LogHome;
@@ -42,7 +43,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     /** H10: a follower that is reset repeatedly, and never gets in sync, must not fill the disk. */
     private static final int REPLACED_COPIES_MAX = 3;
 
-    private final FileStore files;
+    private final DirectorySpace files;
     private final Path path;
     private final DirectorySettings settings;
     private final DirectoryIdentity identity;
@@ -65,9 +66,9 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     private boolean closed; // guarded by this
 
     private OpenDirectory(
-            FileStore files, Path path, DirectorySettings settings, DirectoryIdentity identity, Closeable lock)
+            FileStore disk, Path path, DirectorySettings settings, DirectoryIdentity identity, Closeable lock)
             throws IOException {
-        this.files = files;
+        files = new DirectorySpace(disk, path);
         this.path = path;
         this.settings = settings;
         this.identity = identity;
@@ -115,6 +116,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         if (found.isEmpty() && !catalogue.ids().isEmpty()) {
             LOG.warn("{}: no checkpoints were found; checking the last segment of every log in full", path);
         }
+        files.deleteProbe();
         closedCleanly = cleanStop.take() && found.isPresent();
         journal.discardScanIf(closedCleanly);
         // A crash may have left the checkpoint file's rename unflushed. It must be durable before recovery deletes
@@ -125,11 +127,10 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         timers.load(registry.logs());
         arrivals.load(registry.logs());
         epochs.compact(chains, flushFailedBefore);
-        checkpoint();
+        checkpointChange();
         journal.start(registry.hasDamagedLogs());
         closedCleanly = false;
         flushFailureMark.clear();
-        checkpoints.ensureBallast();
     }
 
     <T> T await(CompletableFuture<T> future) throws IOException {
@@ -263,8 +264,8 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     }
 
     @Override
-    public int deleteStrays(long beforeMillis) throws LogException {
-        return folders.deleteStrays(beforeMillis);
+    public boolean deleteOldestStray(long beforeMillis) throws LogException {
+        return folders.deleteOldestStray(beforeMillis);
     }
 
     @Override
@@ -283,16 +284,40 @@ public final class OpenDirectory implements DataDirectory, LogHome {
 
     @Override
     public void checkpoint() throws LogException {
+        checkpoint(() -> checkpoints.write(registry));
+    }
+
+    @Override
+    public void checkpointChange() throws LogException {
+        checkpoint(() -> files.borrow(() -> checkpoints.write(registry)));
+    }
+
+    private void checkpoint(IoAction write) throws LogException {
         try {
-            checkpoints.write(registry);
+            write.run();
+            files.keepRoomFor(checkpoints.sizeBytes());
         } catch (IOException e) {
             throw LogException.of(path + ": writing checkpoints", e);
         }
     }
 
     @Override
-    public boolean releaseBallastIfFull(IOException failure) throws IOException {
-        return checkpoints.releaseBallastIfFull(failure);
+    public void borrowBallast(IoAction write) throws IOException {
+        files.borrow(write);
+    }
+
+    @Override
+    public void spendBallast(IoAction write) throws IOException {
+        files.spend(write);
+    }
+
+    @Override
+    public Optional<String> probeSpace() throws LogException {
+        try {
+            return files.probe();
+        } catch (IOException e) {
+            throw LogException.of(path + ": probing for space", e);
+        }
     }
 
     @Override
@@ -384,12 +409,12 @@ public final class OpenDirectory implements DataDirectory, LogHome {
 
     @Override
     public void appendEpoch(LogId id, EpochEntry entry) throws IOException {
-        epochs.append(id, entry);
+        files.borrow(() -> epochs.append(id, entry)); // H15: only a leader applies retention.
     }
 
     @Override
     public void truncateEpochs(LogId id, long endOffset) throws IOException {
-        epochs.truncate(id, endOffset);
+        files.borrow(() -> epochs.truncate(id, endOffset));
     }
 
     @Override
@@ -421,7 +446,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
             first = attempt(first, () -> await(each));
         }
         if (failure().isEmpty()) { // nothing is written again after a failed flush (P36)
-            first = attempt(first, this::checkpoint);
+            first = attempt(first, this::checkpointChange);
             storeTimers();
         }
         first = attempt(first, journal::close);
@@ -433,7 +458,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
                         .noneMatch(
                                 log -> log.failure().isPresent() || log.damage().isPresent());
         if (clean) {
-            first = attempt(first, cleanStop::set);
+            first = attempt(first, () -> files.spend(cleanStop::set));
         }
         first = attempt(first, lock::close);
         if (first != null) {

@@ -4,7 +4,10 @@ package io.varve.storage.segment;
 import io.varve.storage.Chunk;
 import io.varve.storage.LogException;
 import io.varve.storage.file.FileStore;
+import io.varve.storage.file.FullDisk;
+import io.varve.storage.file.IoAction;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -70,11 +73,17 @@ final class ActiveSegment {
 
     private SegmentWriter create(long baseOffset) throws IOException {
         createDirectory();
-        Segment segment = new Segment(files, state.directory, baseOffset);
-        SegmentWriter writer = SegmentWriter.create(state, segment);
+        return begin(createFile(baseOffset));
+    }
+
+    private SegmentWriter createFile(long baseOffset) throws IOException {
+        return SegmentWriter.create(state, new Segment(files, state.directory, baseOffset));
+    }
+
+    private SegmentWriter begin(SegmentWriter writer) throws IOException {
+        active = writer; // first, so that a failure closes its file
         files.forceDirectory(state.directory);
-        state.publish(state.segments().with(segment));
-        active = writer;
+        state.publish(state.segments().with(writer.segment()));
         return writer;
     }
 
@@ -87,17 +96,44 @@ final class ActiveSegment {
         }
     }
 
-    /** Starts a new segment, unless the active segment is empty. */
-    void roll() throws IOException {
+    /**
+     * Starts a new segment, unless the active segment is empty.
+     *
+     * @param freesSpace whether the sealed segment is deleted next, so that the new one may take the room of the ballast (H15)
+     * @return false if the disk has no room for another file; the log is then unchanged, and continues in its active segment
+     */
+    boolean roll(boolean freesSpace) throws IOException {
         Segment last = state.segments().last();
-        if (last != null && last.endOffset() > last.baseOffset()) {
-            rollFrom(writerOf(last));
+        if (last == null || last.endOffset() == last.baseOffset()) {
+            return true;
         }
+        SegmentWriter full = writerOf(last);
+        flush();
+        List<SegmentWriter> next = new ArrayList<>();
+        IoAction create = () -> next.add(createFile(last.endOffset()));
+        try {
+            if (freesSpace) {
+                state.home.borrowBallast(create);
+            } else {
+                create.run();
+            }
+        } catch (IOException e) {
+            if (FullDisk.isCauseOf(e)) {
+                return false;
+            }
+            throw e;
+        }
+        seal(full, next.getFirst());
+        return true;
     }
 
     /** Seals the full segment and creates the next. Recovery relies on the full segment being flushed before the next one exists. */
     private SegmentWriter rollFrom(SegmentWriter full) throws IOException {
         flush();
+        return seal(full, createFile(full.segment().endOffset()));
+    }
+
+    private SegmentWriter seal(SegmentWriter full, SegmentWriter next) throws IOException {
         Segment segment = full.segment();
         try {
             segment.index().seal(segment.endOffset(), (int) segment.sizeBytes(), segment.newestTimestamp());
@@ -107,11 +143,10 @@ final class ActiveSegment {
                     segment,
                     e.toString());
         }
-        full.close();
-        active = null;
-        SegmentWriter writer = create(segment.endOffset());
+        close();
+        begin(next);
         onRoll.accept(segment.endOffset());
-        return writer;
+        return next;
     }
 
     /** Flushes everything that was written. A failed flush is never retried, and takes the directory offline (P36). */

@@ -13,11 +13,6 @@ final class Change<T extends @Nullable Object> {
         T run() throws IOException;
     }
 
-    /** An operation without a result. */
-    interface Action {
-        void run() throws IOException;
-    }
-
     private final Step step;
     private final Body<T> body;
     private final CompletableFuture<T> result = new CompletableFuture<>();

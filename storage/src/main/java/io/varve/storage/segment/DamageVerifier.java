@@ -114,7 +114,7 @@ final class DamageVerifier {
             try {
                 writer.roll();
             } catch (LogException e) {
-                LOG.debug("log {}: the failed roll has been reported", state.id, e);
+                writer.fail("sealing a hole", e); // also on a full disk, because no batch may follow the hole
             }
         }
     }

@@ -136,7 +136,7 @@ final class LogChanges {
         if (state.offsets.segmentFlushedEnd() < state.offsets.flushedEnd()) {
             writer.flushOrFail();
         }
-        state.home.journal().truncate(state.id, offset);
+        state.home.borrowBallast(() -> state.home.journal().truncate(state.id, offset));
     }
 
     private void truncate(Segment segment, Cut at) throws IOException {
@@ -239,13 +239,30 @@ final class LogChanges {
             }
             state.offsets.setStart(start);
         }
-        deleteSegmentsBelow(start, durably); // H15: first, because a roll needs space
+        freeDeleted(durably);
+        return start;
+    }
+
+    /** Deletes the segments below the log start offset. {@link #tidy} repeats it, because a full disk may refuse a step (H15). */
+    private void freeDeleted(boolean durably) throws IOException {
+        long start = state.offsets.start();
         Segment last = state.segments().last();
-        if (last != null && last.sizeBytes() > 0 && last.endOffset() <= start) {
-            writer.roll(); // otherwise the active segment would keep the bytes of deleted records
+        boolean isAllDeleted = last != null && last.sizeBytes() > 0 && last.endOffset() <= start;
+        // The checkpoint precedes the roll, which may keep the last inode until the old segment is deleted.
+        deleteSegmentsBelow(start, durably || isAllDeleted);
+        if (isAllDeleted
+                && writer.tryRoll(true)) { // Otherwise the active segment would keep the bytes of deleted records.
             deleteSegmentsBelow(start, durably);
         }
-        return start;
+    }
+
+    /** Completes the deletions that a full or failing disk has interrupted. */
+    void tidy() throws IOException {
+        state.health.requireUsable();
+        if (!pendingDeletes.isEmpty()) {
+            state.home.ioPool().execute(Step.DELETE, this::deleteInBackground);
+        }
+        freeDeleted(false);
     }
 
     private void deleteSegmentsBelow(long start, boolean durably) throws IOException {
@@ -413,7 +430,7 @@ final class LogChanges {
             deletePending();
             new LogAbortedFiles(state, producers).deleteBelowStart();
         } catch (IOException e) {
-            LOG.warn("log {}: could not delete old segments; the next start deletes them: {}", state.id, e.toString());
+            LOG.warn("log {}: could not delete old segments, and will retry: {}", state.id, e.toString());
         }
     }
 

@@ -6,6 +6,7 @@ import io.varve.storage.IoPool;
 import io.varve.storage.LogException;
 import io.varve.storage.LogId;
 import io.varve.storage.file.FileStore;
+import io.varve.storage.file.IoAction;
 import io.varve.storage.journal.Journal;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -40,11 +41,14 @@ public interface LogHome {
      */
     void removeFiles(LogId id, boolean setsAside) throws IOException;
 
-    /** Durably writes the checkpoints of all logs. */
-    void checkpoint() throws LogException;
+    /** Durably writes the checkpoints of all logs for a change that waits for them, if necessary in the room of the ballast. */
+    void checkpointChange() throws LogException;
 
-    /** Deletes the ballast file if {@code failure} is a full disk. Returns whether it did, in which case the caller should retry. */
-    boolean releaseBallastIfFull(IOException failure) throws IOException;
+    /** Runs a write that a deletion depends on and that keeps little space. On a full disk, it runs again in the room of the ballast (H15). */
+    void borrowBallast(IoAction write) throws IOException;
+
+    /** Works like {@link #borrowBallast} for a write that keeps its space, which must not use up the room for checkpoints. */
+    void spendBallast(IoAction write) throws IOException;
 
     /**
      * Returns whether a flush failed before this directory was opened, possibly with the same page cache. The kernel may then treat pages

@@ -148,7 +148,7 @@ final class LogOffsets {
 
     void checkpointStart() throws LogException {
         long checkpointed = start;
-        home.checkpoint();
+        home.checkpointChange();
         durableStart = checkpointed;
     }
 
@@ -165,7 +165,7 @@ final class LogOffsets {
         flushedEnd = Math.min(flushed, end);
         highWatermark = Math.min(committed, end);
         try {
-            home.checkpoint();
+            home.checkpointChange();
         } catch (LogException e) {
             flushed(flushed);
             highWatermark = committed;
@@ -183,7 +183,7 @@ final class LogOffsets {
     void beginReset(long offset, long offsetIfInterrupted) throws LogException {
         resetOffset = offsetIfInterrupted;
         try {
-            home.checkpoint();
+            home.checkpointChange();
         } catch (LogException e) {
             if (e.kind() == Kind.DISK_FULL) {
                 resetOffset = NO_RESET;

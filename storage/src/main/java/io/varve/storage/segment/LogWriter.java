@@ -11,6 +11,7 @@ import io.varve.storage.LogException;
 import io.varve.storage.LogException.Kind;
 import io.varve.storage.LogId;
 import io.varve.storage.LogListener;
+import io.varve.storage.file.IoAction;
 import io.varve.storage.journal.Journal;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -80,7 +81,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
         return change.result();
     }
 
-    CompletableFuture<Void> submitAction(Step step, Change.Action action) {
+    CompletableFuture<Void> submitAction(Step step, IoAction action) {
         return submit(step, () -> {
                     action.run();
                     return Boolean.TRUE;
@@ -298,12 +299,23 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
         }
     }
 
+    /** Starts a new segment. If the disk has no room for it, this throws without failing the log. */
     void roll() throws LogException {
+        if (!tryRoll(false)) {
+            throw new LogException(
+                    Kind.DISK_FULL, "log " + state.id + ": the disk has no room for a new segment; free some space");
+        }
+    }
+
+    /** See {@link ActiveSegment#roll}. */
+    boolean tryRoll(boolean freesSpace) throws LogException {
         state.health.requireRunning();
         try {
-            active.roll();
+            return active.roll(freesSpace);
         } catch (IOException | RuntimeException e) {
-            failAndThrow("roll at " + state.offsets.writtenEnd(), e);
+            String doing = "roll at " + state.offsets.writtenEnd();
+            fail(doing, e);
+            throw asStorageException(doing, e);
         }
     }
 

@@ -5,6 +5,7 @@ import io.varve.storage.Damage;
 import io.varve.storage.LogException;
 import io.varve.storage.ProducerSnapshot;
 import io.varve.storage.file.FileStore;
+import io.varve.storage.file.IoAction;
 import io.varve.storage.file.SmallFile;
 import io.varve.storage.file.StoreFile;
 import java.io.IOException;
@@ -29,7 +30,7 @@ import org.slf4j.LoggerFactory;
 final class ProducerSnapshots {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerSnapshots.class);
     private static final long MAGIC = 0x5652_5650_524f_4431L; // VRVPROD1
-    /** A larger snapshot could leave too little of the ballast for the checkpoint that follows it. */
+    /** A larger snapshot would use up the ballast that the snapshots of other logs need too. */
     private static final int BALLAST_SHARE_BYTES = 64 << 10;
 
     static final String IRREPLACEABLE = "the batches needed to rebuild it have been deleted";
@@ -87,15 +88,12 @@ final class ProducerSnapshots {
         deleteOld(endOffset);
     }
 
-    void write(long endOffset, ByteBuffer bytes, boolean isForStart) throws LogException {
+    synchronized void write(long endOffset, ByteBuffer bytes, boolean isForStart) throws LogException {
         try {
-            try {
-                write(endOffset, bytes);
-            } catch (IOException e) {
-                // H15: in a log of one segment, no move to an existing snapshot frees the space for a new one.
-                if (!isForStart || bytes.remaining() > BALLAST_SHARE_BYTES || !state.home.releaseBallastIfFull(e)) {
-                    throw e;
-                }
+            // H15: in a log of one segment, no move to an existing snapshot frees the space for a new one.
+            if (isForStart && bytes.remaining() <= BALLAST_SHARE_BYTES) {
+                state.home.spendBallast(() -> write(endOffset, bytes));
+            } else {
                 write(endOffset, bytes);
             }
         } catch (IOException e) {
@@ -251,7 +249,7 @@ final class ProducerSnapshots {
     }
 
     /** Runs an action while no snapshot is read or written. */
-    synchronized void withLock(Change.Action action) throws IOException {
+    synchronized void withLock(IoAction action) throws IOException {
         action.run();
     }
 

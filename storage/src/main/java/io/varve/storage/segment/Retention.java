@@ -77,7 +77,7 @@ final class Retention {
             boolean slowToSearch =
                     !active.index().hasVerifiedTimes() && active.sizeBytes() > UNVERIFIED_ACTIVE_BYTES_MAX;
             if (slowToSearch || ageMillis >= state.settings().segmentAge().toMillis()) {
-                writer.roll();
+                writer.tryRoll(false); // H15: retention follows, and must not wait for room for a new segment.
             }
         }
         if (active != null && writer.hasOpenFile() && !state.home.files().exists(active.path())) {

@@ -376,7 +376,10 @@ public final class SegmentedLog implements PartitionLog {
 
     @Override
     public CompletableFuture<Void> tidy(long monotonicNanos, long nowMillis) {
-        return writer.submitAction(Step.CHANGE, () -> retention.tidy(monotonicNanos, nowMillis));
+        return writer.submitAction(Step.CHANGE, () -> {
+            changes.tidy();
+            retention.tidy(monotonicNanos, nowMillis);
+        });
     }
 
     /** Returns the timers to store. Any thread may call it. */

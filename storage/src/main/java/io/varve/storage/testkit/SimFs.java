@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
@@ -65,6 +66,7 @@ public final class SimFs implements FileStore {
     private final SimFaults faults = new SimFaults(); // guarded by this
     private int openFilesMax = Integer.MAX_VALUE; // guarded by this
     private long capacityBytes = Long.MAX_VALUE; // guarded by this
+    private int filesMax = Integer.MAX_VALUE; // guarded by this
     private boolean shortWrites; // guarded by this
     private int processes; // guarded by this; the files of earlier processes are closed
     private int openFiles; // guarded by this
@@ -185,6 +187,11 @@ public final class SimFs implements FileStore {
         capacityBytes = bytes;
     }
 
+    /** Sets the number of files at which no file or directory can be created, as on a disk without free inodes. */
+    public synchronized void setFilesMax(int files) {
+        filesMax = files;
+    }
+
     /** Sets whether some writes accept only a part of their bytes. */
     public synchronized void allowShortWrites(boolean allow) {
         shortWrites = allow;
@@ -275,6 +282,7 @@ public final class SimFs implements FileStore {
                 throw new NoSuchFileException(path.toString());
             }
             SimFolder folder = requireParent(path);
+            requireInode(path);
             SimFile created = new SimFile();
             change(() -> tree.add(folder, path, created));
             file = created;
@@ -288,6 +296,12 @@ public final class SimFs implements FileStore {
     private void requireDescriptor(Path path) throws IOException {
         if (openFiles >= openFilesMax) {
             throw new IOException(path + ": Too many open files");
+        }
+    }
+
+    private void requireInode(Path path) throws IOException {
+        if (filesMax < Integer.MAX_VALUE && tree.files().size() >= filesMax) {
+            throw new FileSystemException(path.toString(), null, "No space left on device");
         }
     }
 
@@ -331,6 +345,7 @@ public final class SimFs implements FileStore {
             createDirectories(parent);
         }
         SimFolder folder = requireParent(directory);
+        requireInode(directory);
         change(() -> tree.add(folder, directory, new SimFolder()));
     }
 

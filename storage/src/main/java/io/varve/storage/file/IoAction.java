@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.storage.directory;
+package io.varve.storage.file;
 
 import java.io.IOException;
 
 /** An operation on files that has no result. */
-@FunctionalInterface
-interface IoAction {
+public interface IoAction {
+
     void run() throws IOException;
 }
