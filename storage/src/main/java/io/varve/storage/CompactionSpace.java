@@ -3,7 +3,7 @@ package io.varve.storage;
 
 import org.jspecify.annotations.Nullable;
 
-/** The disk space that a compaction pass may use for its scratch file and its new segments (H16). <i>Thread-safe.</i> */
+/** The disk space that compaction, repair and erasure may use for scratch files and new segments (H16). <i>Thread-safe.</i> */
 public interface CompactionSpace {
     /** A disk that has room for everything. */
     CompactionSpace UNLIMITED = new CompactionSpace() {

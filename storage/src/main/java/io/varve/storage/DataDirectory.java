@@ -152,6 +152,9 @@ public interface DataDirectory extends AutoCloseable {
      */
     Optional<String> probeSpace() throws LogException;
 
+    /** Sets the space that repairs and erasures may reserve for their copies of segments (H16). It is unlimited until then. */
+    void limitRewrites(CompactionSpace space);
+
     /** Returns the number of bytes that this process can still write to the file system. */
     long freeBytes() throws LogException;
 

@@ -281,6 +281,18 @@ public interface PartitionLog {
      */
     Optional<CompactionPass> compaction(CompactionRequest request);
 
+    /**
+     * Starts a pass for a full disk, if the remaining records of the first segment take at most {@code copyBytesMax} and half of it (H15), and
+     * the disk has {@link DataDirectory#limitRewrites room} for them. The caller must close it. This method may block on file I/O.
+     */
+    Optional<ErasurePass> shrinkFirstSegment(long copyBytesMax) throws LogException;
+
+    /**
+     * Starts such a pass whatever its size, once calls have seen deleted records in the first segment for the segment age plus
+     * {@code graceNanos} (H23). Only one thread at a time may call it.
+     */
+    Optional<ErasurePass> eraseDeleted(long monotonicNanos, long graceNanos) throws LogException;
+
     // ---- changes, serialized with writes
 
     /**
@@ -341,18 +353,6 @@ public interface PartitionLog {
     default CompletableFuture<Void> tidy(long monotonicNanos) {
         return tidy(monotonicNanos, 0);
     }
-
-    /**
-     * Frees the deleted records in the first segment by copying the others, if those take at most {@code copyBytesMax} and half of the
-     * segment (H15). Appends wait for the copy, so this is meant for a full disk. Completes with the bytes freed.
-     */
-    CompletableFuture<Long> shrinkFirstSegment(long copyBytesMax);
-
-    /**
-     * Removes the deleted records from the first segment by copying the others, once calls have seen such records in it for the segment age plus
-     * {@code graceNanos} (H23). It blocks, but appends continue. Call it on the thread that compacts. Returns the bytes freed.
-     */
-    long eraseDeleted(long monotonicNanos, long graceNanos, CompactionSpace space) throws LogException;
 
     /**
      * Takes the log out of service and durably marks it as damaged (P34), so that it is still marked after a restart.

@@ -121,7 +121,10 @@ class CompactionTest extends LogFixture {
         try (CompactionPass pass =
                 log.compaction(new CompactionRequest(Ages.at(500), 10, 1 << 20)).orElseThrow()) {
             pass.step(1, 500);
-            assertThat(log.shrinkFirstSegment(1 << 20).join()).isPositive();
+            try (ErasurePass shrink = log.shrinkFirstSegment(1 << 20).orElseThrow()) {
+                shrink.step(1 << 20);
+                assertThat(shrink.isDone()).isTrue();
+            }
             assertThatThrownBy(() -> pass.step(1, 500)).hasMessageContaining("was replaced");
         }
         assertThat(compact(500)).isPresent();

@@ -3,7 +3,9 @@ package io.varve.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.storage.LogException.Kind;
 import io.varve.storage.testkit.SimFs;
+import io.varve.storage.testkit.SimFs.Operation;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -58,8 +60,66 @@ class ErasureTest extends LogFixture {
         directory.eraseJournal();
     }
 
+    /** Returns the bytes freed. */
     private long eraseAt(long nanos) throws LogException {
-        return log.eraseDeleted(nanos, GRACE_NANOS, CompactionSpace.UNLIMITED);
+        long before = log.sizeBytes();
+        try (ErasurePass pass = log.eraseDeleted(nanos, GRACE_NANOS).orElse(null)) {
+            while (pass != null && !pass.isDone()) {
+                pass.step(1);
+            }
+        }
+        return before - log.sizeBytes();
+    }
+
+    /** Returns a pass over the records b, c and d that has copied the first. */
+    private ErasurePass beginErasure() throws LogException {
+        Batches.append(log, 1, SECRET, "b", "c", "d");
+        log.advanceLogStart(1, 2).join();
+        eraseAt(0);
+        ErasurePass pass = log.eraseDeleted(DUE_NANOS, GRACE_NANOS).orElseThrow();
+        assertThat(pass.step(1)).isPositive().isLessThan(log.sizeBytes());
+        return pass;
+    }
+
+    private void damageLastRecord() {
+        Path segment = filesNamed(".log").getFirst();
+        files.flipBit(segment, 8L * (files.contents(segment).length - 2));
+    }
+
+    @Test
+    void shouldNotCopyADamagedBatch() throws Exception {
+        try (ErasurePass pass = beginErasure()) {
+            damageLastRecord();
+            assertFails(Kind.DAMAGED, () -> pass.step(1000));
+        }
+
+        assertThat(log.holes()).singleElement().extracting(Hole::baseOffset).isEqualTo(3L);
+        assertThat(filesNamed(".tmp")).isEmpty();
+    }
+
+    @Test
+    void shouldDropTheCopyOfASegmentThatWasPatchedMeanwhile() throws Exception {
+        try (ErasurePass pass = beginErasure()) {
+            Donation intact = log.repair().donate(3, 4, 1, 1000).orElseThrow();
+            damageLastRecord();
+            assertThat(log.repair().donate(3, 4, 1, 1000)).isEmpty();
+            assertThat(log.repair().patch(3, intact).join()).isEqualTo(LogRepair.Outcome.APPLIED);
+
+            assertFails(Kind.OUT_OF_RANGE, () -> pass.step(1000));
+        }
+
+        assertThat(eraseAt(DUE_NANOS)).isPositive();
+        assertThat(Batches.readAll(log, 1000)).containsExactly("1:b", "2:c", "3:d");
+    }
+
+    @Test
+    void shouldGoOfflineIfTheCopyCannotBeFlushed() throws Exception { // P36
+        try (ErasurePass pass = beginErasure()) {
+            files.failAfter(Operation.FORCE, 1);
+            assertFails(Kind.IO, () -> pass.step(1000));
+        }
+
+        assertThat(directory.failure()).isPresent();
     }
 
     /** The later batches leave the value in the current file, in a full one, or at the end of one that was reused. */
@@ -112,32 +172,17 @@ class ErasureTest extends LogFixture {
     }
 
     @Test
-    void shouldDropTheCopyOfASegmentThatWasTruncatedMeanwhile() throws Exception {
-        Batches.append(log, 1, SECRET, "b", "c", "d");
-        log.advanceLogStart(1, 2).join();
-        eraseAt(0);
-        CompactionSpace truncating = new CompactionSpace() {
-            @Override
-            public boolean isFull() {
-                return false;
-            }
+    void shouldDropTheCopyOfASegmentThatWasTruncatedAndRefilledMeanwhile() throws Exception {
+        try (ErasurePass pass = beginErasure()) {
+            pass.step(1);
+            log.truncateTo(2).join();
+            Batches.append(log, 2, "x", "y");
+            log.roll().join();
 
-            @Override
-            public long reservableBytes() {
-                return Long.MAX_VALUE;
-            }
+            assertFails(Kind.OUT_OF_RANGE, () -> pass.step(1000));
+        }
 
-            @Override
-            public Reservation reserve(long bytes) {
-                log.truncateTo(3).join();
-                return () -> {};
-            }
-        };
-
-        assertThat(log.eraseDeleted(DUE_NANOS, GRACE_NANOS, truncating)).isZero();
-
-        Batches.append(log, 2, "x");
-        assertThat(Batches.readAll(log, 1000)).containsExactly("1:b", "2:c", "3:x");
+        assertThat(Batches.readAll(log, 1000)).containsExactly("1:b", "2:x", "3:y");
         assertThat(filesNamed(".tmp")).isEmpty();
     }
 

@@ -187,11 +187,9 @@ class FullDiskTest extends LogFixture {
     void shouldFreeTheDeletedRecordsThatShareASegmentWithUncommittedOnes() throws Exception { // H15
         trimOneSegmentToItsLastTwoRecords();
         long before = log.sizeBytes();
-        assertThat(pool.directly(() -> log.shrinkFirstSegment(100).join()))
-                .as("the copy would not fit")
-                .isZero();
+        assertThat(shrink(100)).as("the copy would not fit").isZero();
 
-        long freed = pool.directly(() -> log.shrinkFirstSegment(1000).join());
+        long freed = shrink(1000);
         pool.drain();
         assertThat(log.sizeBytes()).isEqualTo(before - freed).isLessThan(before / 10);
         assertThat(files.files().keySet().stream().map(Path::toString)).noneMatch(path -> path.endsWith("000.log"));
@@ -214,8 +212,11 @@ class FullDiskTest extends LogFixture {
             open();
             int process = files.process();
             files.crashAfter(operations, true);
-            var unused = log.shrinkFirstSegment(1000);
-            pool.drain();
+            try {
+                shrink(1000);
+            } catch (LogException e) {
+                assertThat(files.process()).as("%s", e).isNotEqualTo(process);
+            }
             died = files.process() != process;
             directory.abandon();
             pool.forget();
@@ -233,7 +234,7 @@ class FullDiskTest extends LogFixture {
         log.configure(LogSettings.DEFAULT);
         appendRecords(30);
         pool.directly(() -> log.advanceLogStart(10, 30).join());
-        assertThat(pool.directly(() -> log.shrinkFirstSegment(1 << 20).join())).isZero();
+        assertThat(shrink(1 << 20)).isZero();
     }
 
     @Test
@@ -242,12 +243,22 @@ class FullDiskTest extends LogFixture {
         pool.directly(() -> log.roll().join());
         pool.run(directory::checkpoint);
         fillDisk(20);
-        assertThatThrownBy(
-                        () -> pool.directly(() -> log.shrinkFirstSegment(1000).join()))
-                .hasMessageContaining("No space left");
+        assertThatThrownBy(() -> shrink(1000)).hasMessageContaining("No space left");
         assertThat(log.failure()).isEmpty();
         assertThat(files.files().keySet().stream().map(Path::toString)).noneMatch(path -> path.endsWith(".tmp"));
         assertThat(Batches.readAll(log, 1000)).containsExactly("30:r28", "31:r29");
+    }
+
+    /** Returns the bytes freed. */
+    private long shrink(long copyBytesMax) throws LogException {
+        long before = log.sizeBytes();
+        try (ErasurePass pass = log.shrinkFirstSegment(copyBytesMax).orElse(null)) {
+            while (pass != null && !pass.isDone()) {
+                pass.step(100);
+                pool.drain();
+            }
+        }
+        return before - log.sizeBytes();
     }
 
     private void trimOneSegmentToItsLastTwoRecords() throws Exception {

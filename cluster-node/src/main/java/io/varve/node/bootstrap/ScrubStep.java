@@ -3,34 +3,33 @@ package io.varve.node.bootstrap;
 
 import io.varve.metadata.image.ClusterConfigCatalog;
 import io.varve.metadata.image.ClusterConfigs;
-import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.node.config.ScrubConfig;
 import io.varve.node.feature.NodeStep;
 import io.varve.node.health.NodeHealth;
 import io.varve.node.metrics.NodeGauges;
 import io.varve.node.metrics.NodeMetrics;
 import io.varve.node.partition.PartitionTable;
+import io.varve.node.upkeep.Job;
+import io.varve.node.upkeep.JobScheduler;
 import io.varve.node.upkeep.Scrubber;
-import io.varve.replication.BackgroundPace;
 import io.varve.replication.MissingSnapshots;
 import io.varve.storage.LogId;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the scrubber, which rereads stored data to detect corruption, on its own background thread. */
+/** Runs the scrubber, which rereads stored data to detect corruption. */
 final class ScrubStep implements NodeStep {
 
-    private static final long STOP_SECONDS = 10;
+    private static final Duration FIRST_DELAY = Duration.ofMinutes(1);
 
     private final ScrubConfig config;
     private final CoreSteps base;
     private final NodeMetrics metrics;
-    private final BackgroundPace pace;
-    private final SteadyTimer timer;
     private final Supplier<PartitionTable> partitions;
     private final NodeHealth health;
     private @Nullable Scrubber scrubber;
@@ -38,8 +37,7 @@ final class ScrubStep implements NodeStep {
     ScrubStep(CoreSteps base, Supplier<PartitionTable> partitions, NodeHealth health, NodeMetrics metrics) {
         this.partitions = partitions;
         this.health = health;
-        this.timer = new SteadyTimer("scrub", base.threads().tasks());
-        this.pace = base.threads().pace();
+
         this.config = base.config().storage().scrub();
         this.base = base;
         this.metrics = metrics;
@@ -57,14 +55,13 @@ final class ScrubStep implements NodeStep {
         Scrubber starting = new Scrubber(
                 base.data().directory(),
                 config,
-                rate,
-                pace,
                 this::addSnapshot,
                 health,
                 base.threads().clock().instants());
         scrubber = starting;
         new NodeGauges(metrics.registry()).bindScrub(starting);
-        starting.start(timer);
+        Duration first = config.interval().compareTo(FIRST_DELAY) < 0 ? config.interval() : FIRST_DELAY;
+        base.threads().maintenance().add(starting, Job.Kind.SCRUB, new JobScheduler.Rate(rate), first);
     }
 
     private CompletableFuture<Optional<MissingSnapshots.Added>> addSnapshot(LogId log, long fromOffset) {
@@ -75,13 +72,10 @@ final class ScrubStep implements NodeStep {
                 .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()));
     }
 
-    /** Stops without an interrupt, which would close the file channel that the thread is using. */
     @Override
-    public void stop() throws InterruptedException {
-        timer.shutdown();
-        Scrubber running = scrubber;
-        if (timer.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS) && running != null) {
-            running.savePosition();
+    public void stop() {
+        if (scrubber != null) {
+            base.threads().stopJobs(List.of(scrubber));
         }
     }
 }

@@ -4,6 +4,7 @@ package io.varve.node.bootstrap;
 import com.google.common.util.concurrent.MoreExecutors;
 import io.varve.loop.Loop;
 import io.varve.loop.LoopClock;
+import io.varve.loop.LoopThread;
 import io.varve.memory.StateMemory;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
@@ -13,6 +14,8 @@ import io.varve.node.config.NodeConfig;
 import io.varve.node.feature.NodeStep;
 import io.varve.node.progress.ThreadWatch;
 import io.varve.node.push.NetworkLoop;
+import io.varve.node.upkeep.Job;
+import io.varve.node.upkeep.Maintenance;
 import io.varve.node.upkeep.ProducerEviction;
 import io.varve.replication.BackgroundPace;
 import io.varve.replication.BacklogReads;
@@ -23,7 +26,9 @@ import io.varve.replication.producer.ProducerMemory;
 import io.varve.storage.ReadCache;
 import io.varve.transport.EventLoops;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -49,6 +54,11 @@ final class ThreadsStep implements NodeStep {
      */
     private static final Duration READ_AND_CALL_GRACE = Duration.ofSeconds(30);
 
+    /** The two jobs of compaction, and one more for the scrub and erasure. */
+    private static final int MAINTENANCE_THREADS = 3;
+
+    private static final long JOB_STOP_SECONDS = 10;
+
     private final NodeConfig config;
     private final ReadCache readCache;
     private final ClusterClock clock = new ClusterClock(LoopClock.SYSTEM);
@@ -66,6 +76,9 @@ final class ThreadsStep implements NodeStep {
     private @Nullable WatchedPool calls;
     private @Nullable ExecutorService codecs;
     private @Nullable ExecutorService voterNotes;
+    private final ExecutorService maintenanceThreads = ThreadPools.fixed("maintenance", MAINTENANCE_THREADS);
+    private @Nullable Loop maintenanceLoop;
+    private @Nullable Maintenance maintenance;
     private final TaskWatch tasks;
     private @Nullable SteadyTimer timer;
 
@@ -105,6 +118,8 @@ final class ThreadsStep implements NodeStep {
         calls = watchedPool("call", 2 * config.threads().network());
         codecs = ThreadPools.fixed("codec", codecThreads());
         voterNotes = ThreadPools.fixed("voter-note", VOTER_NOTES);
+        maintenanceLoop = LoopThread.factory().open("maintenance", () -> {});
+        maintenance = new Maintenance(maintenanceLoop, maintenanceThreads, MAINTENANCE_THREADS, pace, tasks);
         timer = new SteadyTimer("timer", tasks);
         timer.every(
                 "evicting idle producers", ProducerEviction.INTERVAL, new ProducerEviction(producerMemory, clock)::run);
@@ -173,6 +188,21 @@ final class ThreadsStep implements NodeStep {
         return new BacklogReads(Objects.requireNonNull(backlogReads).tasks(), pace, readCache);
     }
 
+    Maintenance maintenance() {
+        return Objects.requireNonNull(maintenance);
+    }
+
+    Executor maintenanceThreads() {
+        return maintenanceThreads;
+    }
+
+    /** Removes jobs, and waits a bounded time for their current steps. */
+    void stopJobs(List<Job> jobs) {
+        CompletableFuture.allOf(jobs.stream().map(maintenance()::remove).toArray(CompletableFuture<?>[]::new))
+                .completeOnTimeout(null, JOB_STOP_SECONDS, TimeUnit.SECONDS)
+                .join();
+    }
+
     BackgroundPace pace() {
         return pace;
     }
@@ -210,6 +240,8 @@ final class ThreadsStep implements NodeStep {
         timer().shutdownNow();
         timer().awaitTermination(TIMER_STOP_SECONDS, TimeUnit.SECONDS);
         ThreadPools.stop("call", Objects.requireNonNull(calls).threads());
+        Objects.requireNonNull(maintenanceLoop).close();
+        ThreadPools.stop("maintenance", maintenanceThreads);
         ThreadPools.stop("codec", Objects.requireNonNull(codecs));
         ThreadPools.stop("voter-note", voterNotes());
         control().close();

@@ -20,17 +20,19 @@ import io.varve.node.upkeep.Compactor;
 import io.varve.node.upkeep.DiskForecast;
 import io.varve.node.upkeep.DiskWatch;
 import io.varve.node.upkeep.Erasure;
+import io.varve.node.upkeep.Job;
+import io.varve.node.upkeep.JobScheduler;
 import io.varve.node.upkeep.Upkeep;
-import io.varve.replication.BackgroundPace;
 import io.varve.replication.port.ReplicationCounters;
 import io.varve.storage.LogException;
 import io.varve.storage.file.RealFiles;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Runs retention, flushes, checkpoints, disk checks and compaction. They have their own threads, because they wait for the disk. */
+/** Runs retention, flushes, checkpoints and disk checks on their own thread, because they wait for the disk, and starts the jobs that rewrite segments. */
 final class UpkeepStep implements NodeStep {
 
     private static final long STOP_SECONDS = 10;
@@ -42,13 +44,12 @@ final class UpkeepStep implements NodeStep {
     private final QueuesFeature queues;
     private final NodeHealth health;
     private final StateMemory memory;
-    private final BackgroundPace pace;
     private final LoopClock clock;
     private final NodeMetrics metrics;
     private final ReplicationCounters replication;
     private final SteadyTimer timer;
-    /** Compaction has its own thread, because a pass may take long and sleeps between its steps. */
-    private final SteadyTimer compactionTimer;
+    private final ThreadsStep threads;
+    private final List<Job> jobs = new ArrayList<>();
 
     private @Nullable Compactor compactor;
     private final TopicNamesFile names;
@@ -61,7 +62,7 @@ final class UpkeepStep implements NodeStep {
             NodeMetrics metrics,
             QueuesFeature queues) {
         this.queues = queues;
-        this.pace = base.threads().pace();
+        this.threads = base.threads();
         this.clock = base.threads().clock();
         this.metrics = metrics;
         this.replication = base.threads().push().counters();
@@ -73,7 +74,6 @@ final class UpkeepStep implements NodeStep {
         this.disk = disk;
         this.names = new TopicNamesFile(new RealFiles(), config.storage().directory());
         this.timer = new SteadyTimer("upkeep", base.threads().tasks());
-        this.compactionTimer = new SteadyTimer("compaction", base.threads().tasks());
     }
 
     @Override
@@ -89,11 +89,9 @@ final class UpkeepStep implements NodeStep {
         upkeep.checkDisk();
         upkeep.start(timer, config.timers(), config.disk().checkInterval());
         startForecast();
-        compactionTimer.execute(new CodecCheck(health)); // The start does not wait for this check.
+        threads.maintenanceThreads().execute(new CodecCheck(health)); // The start does not wait for this check.
         timer.every("writing topic names", Duration.ofSeconds(1), this::writeTopicNames);
-        CompactionDisk space = new CompactionDisk(disk, upkeep::checkDisk);
-        startCompaction(space);
-        Erasure.start(data.directory(), space, config.timers().retentionCheck(), timer, compactionTimer);
+        startJobs(new CompactionDisk(disk, upkeep::checkDisk));
     }
 
     private void startForecast() {
@@ -114,30 +112,35 @@ final class UpkeepStep implements NodeStep {
         }
     }
 
-    private void startCompaction(CompactionDisk space) {
+    private void startJobs(CompactionDisk space) {
         CompactionConfig compaction = config.timers().compaction();
-        LongSupplier rate = () -> ClusterConfigs.of(partitions.image())
-                .number(config.identity().id(), ClusterConfigCatalog.COMPACTION_RATE, compaction.bytesPerSecond());
-        Compactor starting =
-                new Compactor(compaction, rate, partitions.partitions().table(), space, memory, pace, clock);
+        var rate = new JobScheduler.Rate(() -> ClusterConfigs.of(partitions.image())
+                .number(config.identity().id(), ClusterConfigCatalog.COMPACTION_RATE, compaction.bytesPerSecond()));
+        Compactor starting = new Compactor(compaction, partitions.partitions().table(), space, memory, clock);
         compactor = starting;
-        new NodeGauges(metrics.registry()).bindBackgroundWork(starting, pace);
+        new NodeGauges(metrics.registry()).bindBackgroundWork(starting, threads.pace());
+        data.directory().limitRewrites(space);
+        threads.maintenance().watch(() -> disk.now().state());
         Duration interval = compaction.checkInterval();
         Duration first = interval.compareTo(Upkeep.FIRST_CHECK) < 0 ? interval : Upkeep.FIRST_CHECK; // H22
-        compactionTimer.paced("compaction", first, interval, starting::compactDueLogs);
+        Duration erasure = Erasure.interval(config.timers().retentionCheck());
+        add(starting.internalTopics(), Job.Kind.INTERNAL_COMPACTION, rate, first);
+        add(starting.userTopics(), Job.Kind.COMPACTION, rate, first);
+        add(Erasure.byDeadline(data.directory(), erasure, clock), Job.Kind.ERASURE, rate, erasure);
+        add(Erasure.forSpace(data.directory(), Upkeep.FULL_DISK_CHECK), Job.Kind.SHRINKING, null, Duration.ZERO);
+    }
+
+    private void add(Job job, Job.Kind kind, JobScheduler.@Nullable Rate rate, Duration delay) {
+        jobs.add(job);
+        threads.maintenance().add(job, kind, rate, delay);
     }
 
     @Override
     public void stop() throws InterruptedException {
         timer.shutdown();
-        compactionTimer.shutdown();
-        Compactor running = compactor;
-        if (running != null) {
-            running.stop();
-        }
-        compactionTimer.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS);
+        threads.stopJobs(jobs);
         timer.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS);
-        if (running != null) {
+        if (compactor != null) {
             writeTopicNames();
         }
     }

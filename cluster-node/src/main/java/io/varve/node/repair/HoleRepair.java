@@ -5,17 +5,21 @@ import io.varve.broker.error.BrokerException;
 import io.varve.loop.Loop;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.PartitionImage;
+import io.varve.metadata.runtime.TaskWatch;
+import io.varve.node.upkeep.DiskWatch;
+import io.varve.node.upkeep.Job;
+import io.varve.node.upkeep.Maintenance;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.DescribeHolesRequest;
 import io.varve.proto.internal.v1.DescribeHolesResponse;
 import io.varve.proto.internal.v1.ReplicaHole;
+import io.varve.replication.BackgroundPace;
 import io.varve.storage.Hole;
 import io.varve.storage.LogId;
 import io.varve.storage.LogRepair.Outcome;
 import io.varve.storage.PartitionLog;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -37,23 +41,21 @@ public final class HoleRepair {
     private static final Logger LOG = LoggerFactory.getLogger(HoleRepair.class);
     private static final int ACTIVE_MAX = 4;
     private static final int DESCRIBED_MAX = 1000;
-    private static final long PAUSE_MIN_NANOS = 100_000_000L;
-    private static final long PAUSE_MAX_NANOS = 3_200_000_000L;
+    private static final Duration AFTER_NEWS = Duration.ofMillis(100);
 
     private final RepairNode node;
     private final Loop loop;
+    private final Maintenance jobs;
     private final Map<LogId, Case> cases = new ConcurrentHashMap<>(); // changed on the loop
-    private final Deque<Case> ready = new ArrayDeque<>();
     private final LongAdder patchedBytes = new LongAdder();
     private final LongAdder patches = new LongAdder();
     private final LongAdder rebuilds = new LongAdder();
-    private int active;
 
     /** A log with holes or fillers. */
-    private static final class Case {
+    private final class Case implements Job {
         final LogId id;
         final Set<ByteBuffer> fillers = new LinkedHashSet<>();
-        long pauseNanos;
+        boolean hasNews; // a hole or a filler was reported since its last step ended
         String lastFailure = "";
         Map<Long, RepairRound.Missing> lastMissing = Map.of();
 
@@ -63,11 +65,46 @@ public final class HoleRepair {
         Case(LogId id) {
             this.id = id;
         }
+
+        @Override
+        public Progress step(long maxBytes) {
+            PartitionLog log = node.directory().find(id).orElse(null);
+            if (log == null || (fillers.isEmpty() && log.holes().isEmpty())) {
+                cases.remove(id);
+                return new Ended();
+            }
+            return new Later(advance(this, log).handleAsync(this::ended, loop::post));
+        }
+
+        private Progress ended(@Nullable Boolean progressed, @Nullable Throwable failure) {
+            String problem = failure == null
+                    ? ""
+                    : String.valueOf(BrokerException.unwrap(failure).getMessage());
+            if (!problem.isEmpty() && !problem.equals(lastFailure)) {
+                LOG.warn("log {}: its repair is retried: {}", id, problem);
+            }
+            lastFailure = problem;
+            boolean restartsBackOff = hasNews;
+            hasNews = false;
+            if (Boolean.TRUE.equals(progressed)) {
+                return new Completed(0, Duration.ZERO);
+            }
+            return restartsBackOff ? new Completed(0, AFTER_NEWS) : new Stalled();
+        }
     }
 
     public HoleRepair(RepairNode node, Loop loop) {
         this.node = node;
         this.loop = loop;
+        // Producers may wait for a repair, so it is not paced, and shares no places with compaction. Its steps never
+        // block.
+        jobs = new Maintenance(loop, Runnable::run, ACTIVE_MAX, new BackgroundPace(() -> 0), TaskWatch.NONE);
+        jobs.watch(() -> node.directory().failure().isEmpty() ? DiskWatch.State.OK : DiskWatch.State.OFFLINE);
+    }
+
+    /** Also deletes the copies that repairs no longer need. */
+    public void sweep(ReplacedLogs replaced) {
+        jobs.add(replaced, Job.Kind.REPLACED_LOGS, null, replaced.interval());
     }
 
     /** Starts to repair the holes of a log, unless that is under way. */
@@ -87,38 +124,19 @@ public final class HoleRepair {
         loop.post(() -> {
             Case known = cases.get(id);
             Case one = known == null ? new Case(id) : known;
-            one.pauseNanos = 0;
+            one.hasNews = known != null;
             if (fillers != null) {
                 one.fillers.add(fillers);
             }
             if (known == null) {
                 cases.put(id, one);
-                enqueue(one);
+                jobs.add(one, Job.Kind.REPAIR, null, Duration.ZERO);
             }
         });
     }
 
-    private void enqueue(Case one) {
-        ready.add(one);
-        startReady();
-    }
-
-    private void startReady() {
-        while (active < ACTIVE_MAX && !ready.isEmpty()) {
-            Case one = ready.remove();
-            PartitionLog log = node.directory().find(one.id).orElse(null);
-            if (log == null || (one.fillers.isEmpty() && log.holes().isEmpty())) {
-                cases.remove(one.id);
-                continue;
-            }
-            active++;
-            var unused = step(one, log)
-                    .whenCompleteAsync((progressed, failure) -> ended(one, progressed, failure), loop::post);
-        }
-    }
-
     /** Completes with whether the next step may follow at once. */
-    private CompletableFuture<Boolean> step(Case one, PartitionLog log) {
+    private CompletableFuture<Boolean> advance(Case one, PartitionLog log) {
         PartitionImage state = node.state(one.id).orElse(null);
         if (state == null || log.damage().isPresent() || node.image().get().featureLevel() < FeatureRange.REPAIR) {
             return CompletableFuture.completedFuture(false);
@@ -162,25 +180,6 @@ public final class HoleRepair {
             one.lost = confirmed;
             return round.patches > 0;
         });
-    }
-
-    private void ended(Case one, @Nullable Boolean progressed, @Nullable Throwable failure) {
-        active--;
-        String problem = failure == null
-                ? ""
-                : String.valueOf(BrokerException.unwrap(failure).getMessage());
-        if (!problem.isEmpty() && !problem.equals(one.lastFailure)) {
-            LOG.warn("log {}: its repair is retried: {}", one.id, problem);
-        }
-        one.lastFailure = problem;
-        if (Boolean.TRUE.equals(progressed)) {
-            one.pauseNanos = 0;
-            ready.add(one);
-        } else {
-            one.pauseNanos = Math.min(PAUSE_MAX_NANOS, Math.max(PAUSE_MIN_NANOS, 2 * one.pauseNanos));
-            loop.schedule(one.pauseNanos, () -> enqueue(one));
-        }
-        startReady();
     }
 
     /** Lists the known holes, at every feature level. It does not block. */

@@ -3,10 +3,13 @@ package io.varve.node.repair;
 
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.PartitionImage;
+import io.varve.node.upkeep.Job;
 import io.varve.storage.LogId;
 import io.varve.storage.PartitionLog;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -14,12 +17,23 @@ import org.slf4j.LoggerFactory;
  * Deletes the {@code .damaged} copies of logs once another copy is verified (H10), at every feature level. That is the replica itself when it
  * has copied everything and is in sync. On a full disk, where it cannot get there, it is a leader that has just scrubbed its log (H16).
  * <i>Thread-safe.</i>
+ *
+ * @param isCurrent completes with whether the node's metadata is up to date
  */
-public record ReplacedLogs(RepairNode node, BooleanSupplier isDiskFull) {
+public record ReplacedLogs(
+        RepairNode node, BooleanSupplier isDiskFull, Supplier<CompletableFuture<Boolean>> isCurrent, Duration interval)
+        implements Job {
     private static final Logger LOG = LoggerFactory.getLogger(ReplacedLogs.class);
 
-    /** Checks each replaced log in turn. The node's metadata must be up to date. */
-    public CompletableFuture<Void> sweep() {
+    @Override
+    public Progress step(long maxBytes) {
+        return new Later(isCurrent
+                .get()
+                .thenCompose(current -> current ? sweep() : CompletableFuture.completedFuture(null))
+                .thenApply(none -> new Completed(0, interval)));
+    }
+
+    private CompletableFuture<Void> sweep() {
         return node.onDisk(node.directory()::replacedLogs).thenCompose(ids -> {
             CompletableFuture<Void> all = CompletableFuture.completedFuture(null);
             for (LogId id : ids) {

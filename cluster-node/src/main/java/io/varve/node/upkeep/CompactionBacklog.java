@@ -8,7 +8,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Measures how much is waiting for compaction on a node, and how fast that grows. <i>Confined to the compactor's thread</i>, except for {@link #bytes}.
+ * Measures how much is waiting for compaction on a node, and how fast that grows. <i>Confined to one thread at a time</i>, except for its results.
  */
 final class CompactionBacklog {
     /**
@@ -21,7 +21,7 @@ final class CompactionBacklog {
 
     private Map<LogId, Long> sizes = Map.of();
     private long surveyNanos;
-    private double appendedPerSecond;
+    private volatile double appendedPerSecond; // volatile: read by both jobs of compaction
     private volatile long bytes; // volatile: read by metrics
 
     CompactionBacklog(long nowNanos) {

@@ -6,17 +6,13 @@ import io.varve.storage.LogException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives compaction its space from the {@link DiskWatch} (H16). It measures the disk before each decision, because a pass writes and frees whole
+ * Gives compaction, repair and erasure their space from the {@link DiskWatch} (H16). It measures the disk before each decision, because a pass writes and frees whole
  * segments between two periodic checks. <i>Thread-safe.</i>
  */
 public record CompactionDisk(DiskWatch watch, Check check) implements CompactionSpace {
     /** Updates the watch with the current free space. */
     public interface Check {
         void run() throws LogException;
-    }
-
-    boolean isOffline() {
-        return watch.now().state() == DiskWatch.State.OFFLINE;
     }
 
     @Override

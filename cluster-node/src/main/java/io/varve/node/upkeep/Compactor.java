@@ -8,101 +8,84 @@ import io.varve.node.config.CompactionConfig;
 import io.varve.node.partition.HostedPartition;
 import io.varve.node.partition.PartitionTable;
 import io.varve.record.Sizes;
-import io.varve.replication.BackgroundPace;
-import io.varve.replication.Partition;
 import io.varve.replication.StableLog;
 import io.varve.storage.CompactionPass;
 import io.varve.storage.CompactionReport;
 import io.varve.storage.CompactionRequest;
+import io.varve.storage.CompactionSpace;
 import io.varve.storage.LogException;
-import io.varve.storage.LogException.Kind;
 import io.varve.storage.LogId;
 import io.varve.storage.PartitionLog;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compacts the logs that are due, one after another and in small steps. Between steps it waits for the {@link BackgroundPace}, but never for so long
- * that the backlog would grow. Internal topics are compacted between the steps of a long pass. On a full disk, every record that may be compacted is
- * due (H16).
- *
- * <p>{@link #compactDueLogs} is <i>confined to one thread</i>; the other methods are <i>thread-safe</i>.
+ * Compacts the logs that are due, in two {@link Job jobs}, so that a long pass over a user's topic does not delay the internal topics. On a full
+ * disk, every record that may be compacted is due (H16). <i>Thread-safe.</i>
  */
 public final class Compactor {
 
     private static final Logger LOG = LoggerFactory.getLogger(Compactor.class);
-    private static final long MAX_STEP_BYTES = 2 << 20;
-    private static final long STEPS_PER_SECOND = 10;
-    /** The pause while a finished segment waits for the log's writes, or a request for the partition's loop. */
-    private static final long WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private static final long SURVEY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** How long a partition's loop may take to answer. A loop that has stopped never does. */
-    private static final long ANSWER_SECONDS = 30;
+    /** How long a log or a partition's loop may take to answer. A loop that has stopped never does. */
+    private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** A pass that may interrupt another one takes this fraction of a key map. */
-    private static final long URGENT_MAP_DIVISOR = 8;
+    /** A pass over an internal topic runs beside another one, so it takes this fraction of a key map. */
+    private static final long INTERNAL_MAP_DIVISOR = 8;
 
     /** Without more room, a pass that has skipped segments is repeated only after this multiple of its duration. */
     private static final long SHORTAGE_PAUSE_FACTOR = 10;
-
-    /** The results of one call of {@link #compactDueLogs}. */
-    private static final class Round {
-        final Set<String> failed = new LinkedHashSet<>();
-
-        @Nullable
-        Throwable firstFailure;
-
-        boolean hasAdvanced;
-    }
 
     /** A log's latest pass has skipped segments, the smallest of which needs this room. */
     private record Shortage(long neededBytes, long retryAtNanos) {}
 
     private final CompactionConfig config;
-    private final LongSupplier bytesPerSecond;
     private final PartitionTable partitions;
-    private final CompactionDisk disk;
+    private final CompactionSpace disk;
     private final StateMemory memory;
-    private final BackgroundPace pace;
     private final LoopClock clock;
-    private final CompactionBacklog backlog = new CompactionBacklog(System.nanoTime());
+    private final CompactionBacklog backlog; // surveyed by the job of the users' topics
     private final LongAdder movedBytes = new LongAdder();
-    private final CountDownLatch stopped = new CountDownLatch(1);
-    private final Map<LogId, Shortage> shortages = new HashMap<>();
-    private long urgentAtNanos = System.nanoTime();
+    private final Map<LogId, Shortage> shortages = new ConcurrentHashMap<>();
+    private final Job userTopics = new Rounds(false);
+    private final Job internalTopics = new Rounds(true);
 
-    /** @param bytesPerSecond the current limit, which a cluster config may change at any time */
     public Compactor(
             CompactionConfig config,
-            LongSupplier bytesPerSecond,
             PartitionTable partitions,
-            CompactionDisk disk,
+            CompactionSpace disk,
             StateMemory memory,
-            BackgroundPace pace,
             LoopClock clock) {
         this.config = config;
-        this.bytesPerSecond = bytesPerSecond;
         this.partitions = partitions;
         this.disk = disk;
         this.memory = memory;
-        this.pace = pace;
         this.clock = clock;
+        backlog = new CompactionBacklog(clock.nanoTime());
+    }
+
+    public Job userTopics() {
+        return userTopics;
+    }
+
+    public Job internalTopics() {
+        return internalTopics;
     }
 
     /** Returns the uncompacted bytes of the logs that are due. */
@@ -122,81 +105,188 @@ public final class Compactor {
                 logs.put(hosted.log(), hosted.partition().highWatermark());
             }
         }
-        backlog.survey(logs, clock.ages(), System.nanoTime());
+        backlog.survey(logs, clock.ages(), clock.nanoTime());
     }
 
     /**
-     * Gives every log that is due one pass. A failure in one log does not affect the others.
-     *
-     * @return how long to pause before the next call; zero if a log is compacted further than before
-     * @throws CompactionFailure at the end, for all logs that have failed
+     * In each round, every log that is due gets one pass. A failure in one log does not affect the others, and is thrown at the end. The next
+     * round follows at once if a log is compacted further than before.
      */
-    public Duration compactDueLogs() throws InterruptedException, CompactionFailure {
-        survey();
-        shortages.values().removeIf(shortage -> System.nanoTime() - shortage.retryAtNanos >= 0);
-        Round round = new Round();
-        for (HostedPartition hosted : partitions.all()) {
-            serveUrgent(round);
-            attempt(hosted, round, false);
-        }
-        if (round.firstFailure != null) {
-            throw new CompactionFailure(List.copyOf(round.failed), round.firstFailure);
-        }
-        return round.hasAdvanced ? Duration.ZERO : config.checkInterval();
-    }
+    private final class Rounds implements Job {
 
-    /** Once in each check interval, seals the active segments of a full disk, and compacts the internal topics, even in the middle of another pass. */
-    private void serveUrgent(Round round) throws InterruptedException {
-        if (System.nanoTime() - urgentAtNanos < 0) {
-            return;
+        private final boolean isInternal;
+        private final List<String> failed = new ArrayList<>();
+        private @Nullable Iterator<HostedPartition> left;
+        private @Nullable Attempt attempt;
+        private @Nullable Throwable firstFailure;
+        private @Nullable Long sealedNanos;
+        private boolean seals;
+        private boolean hasAdvanced;
+
+        Rounds(boolean isInternal) {
+            this.isInternal = isInternal;
         }
-        if (disk.isFull() && disk.reservableBytes() > 0) { // H16; without any room, a roll would fail the log.
-            partitions.all().forEach(Compactor::seal);
-        }
-        for (HostedPartition hosted : partitions.all()) {
-            if (TopicNames.isReserved(hosted.topic())) {
-                attempt(hosted, round, true);
+
+        @Override
+        public Progress step(long maxBytes) throws CompactionFailure {
+            if (!isInternal && (left == null || clock.nanoTime() - backlog.surveyNanos() >= SURVEY_NANOS)) {
+                survey();
             }
+            Iterator<HostedPartition> logs = left == null ? begin() : left;
+            left = logs;
+            while (attempt != null || logs.hasNext()) {
+                Attempt current = attempt == null ? new Attempt(logs.next(), isInternal, seals) : attempt;
+                attempt = current;
+                try {
+                    OptionalLong bytes = current.step(maxBytes);
+                    if (bytes.isPresent()) {
+                        return new Moved(bytes.getAsLong(), backlog.neededBytesPerSecond());
+                    }
+                    hasAdvanced |= current.hasAdvanced();
+                } catch (Throwable e) { // Even an Error, as from a missing codec, must not stop the other logs.
+                    noteFailure(current.hosted.partition().name(), e);
+                }
+                attempt = null;
+                current.close();
+            }
+            left = null;
+            if (firstFailure != null) {
+                throw new CompactionFailure(failed, firstFailure);
+            }
+            return new Completed(0, hasAdvanced ? Duration.ZERO : config.checkInterval());
         }
-        urgentAtNanos = System.nanoTime() + config.checkInterval().toNanos();
-    }
 
-    private static void seal(HostedPartition hosted) {
-        if (hosted.log().settings().compaction().enabled()) {
-            // A log that cannot roll reports that itself.
-            hosted.log()
-                    .roll()
-                    .exceptionally(failure -> null)
-                    .completeOnTimeout(null, ANSWER_SECONDS, TimeUnit.SECONDS)
-                    .join();
+        private Iterator<HostedPartition> begin() {
+            long now = clock.nanoTime();
+            shortages.values().removeIf(shortage -> now - shortage.retryAtNanos >= 0);
+            failed.clear();
+            firstFailure = null;
+            hasAdvanced = false;
+            // H16: once in each check interval, the active segments of a full disk are compacted too.
+            seals = disk.isFull()
+                    && (sealedNanos == null
+                            || now - sealedNanos >= config.checkInterval().toNanos());
+            if (seals) {
+                sealedNanos = now;
+            }
+            return partitions.all().stream()
+                    .filter(hosted -> TopicNames.isReserved(hosted.topic()) == isInternal)
+                    .toList()
+                    .iterator();
         }
-    }
 
-    private void attempt(HostedPartition hosted, Round round, boolean isUrgent) throws InterruptedException {
-        if (stopped.getCount() == 0 || disk.isOffline() || waitsForSpace(hosted)) {
-            return;
-        }
-        try {
-            long before = hosted.log().compactedEndOffset();
-            compact(hosted, round, isUrgent);
-            round.hasAdvanced |= hosted.log().compactedEndOffset() > before;
-        } catch (InterruptedException e) {
-            throw e;
-        } catch (Throwable e) { // Even an Error, as from a missing codec, must not stop the other logs.
-            String name = hosted.partition().name();
+        private void noteFailure(String partition, Throwable e) {
             if (e instanceof LogException storage
-                    && (storage.kind() == Kind.OUT_OF_RANGE || storage.kind() == Kind.CLOSED)) {
-                LOG.info("partition {}: compaction was interrupted and will be retried: {}", name, e.getMessage());
+                    && (storage.kind() == LogException.Kind.OUT_OF_RANGE
+                            || storage.kind() == LogException.Kind.CLOSED)) {
+                LOG.info("partition {}: compaction was interrupted and will be retried: {}", partition, e.getMessage());
             } else {
-                round.failed.add(name);
-                round.firstFailure = round.firstFailure == null ? e : round.firstFailure;
+                failed.add(partition);
+                firstFailure = firstFailure == null ? e : firstFailure;
             }
+        }
+
+        @Override
+        public void suspend() {
+            if (attempt != null) {
+                attempt.close();
+            }
+            attempt = null;
+            left = null;
         }
     }
 
-    private boolean waitsForSpace(HostedPartition hosted) {
-        Shortage shortage = shortages.get(hosted.log().id());
-        return shortage != null && disk.reservableBytes() < shortage.neededBytes;
+    /** One log's part in a round: it is sealed if the disk is full, its loop tells which offsets are stable, and then the pass runs. */
+    private final class Attempt {
+
+        final HostedPartition hosted;
+        private final boolean isInternal;
+        private final long beganNanos = clock.nanoTime();
+        private final long previousEndOffset;
+        private final CompletableFuture<Void> sealed;
+        private long highWatermark;
+        private @Nullable CompletableFuture<Optional<StableLog>> stable;
+        private @Nullable CompactionPass pass;
+
+        Attempt(HostedPartition hosted, boolean isInternal, boolean seals) {
+            this.hosted = hosted;
+            this.isInternal = isInternal;
+            previousEndOffset = hosted.log().compactedEndOffset();
+            // A log that cannot roll is compacted as it is.
+            sealed = seals && hosted.log().settings().compaction().enabled()
+                    ? hosted.log().roll()
+                    : CompletableFuture.completedFuture(null);
+        }
+
+        /** Returns the bytes that the step has moved, or empty if nothing is left to do. */
+        OptionalLong step(long maxBytes) throws LogException {
+            if (pass == null) {
+                if (stable == null && sealed.isDone()) {
+                    // It is read first, so that the producer of every batch below it is among the ids unless it has
+                    // expired.
+                    highWatermark = hosted.partition().highWatermark();
+                    stable = mayBeDue()
+                            ? hosted.partition().stableLog()
+                            : CompletableFuture.completedFuture(Optional.empty());
+                }
+                if (stable == null || !stable.isDone()) {
+                    return clock.nanoTime() - beganNanos < ANSWER_NANOS ? OptionalLong.of(0) : OptionalLong.empty();
+                }
+                pass = stable.join()
+                        .map(this::request)
+                        .flatMap(hosted.log()::compaction)
+                        .orElse(null);
+            }
+            if (pass == null || pass.isDone()) {
+                return OptionalLong.empty();
+            }
+            long bytes = pass.step(maxBytes, clock.currentTimeMillis());
+            movedBytes.add(bytes);
+            if (pass.isDone()) {
+                // T18: a reader that has read aborted records just before this pass removed them still needs their
+                // ranges.
+                hosted.partition().abortedRecordsRemoved(previousEndOffset);
+                noteResult(hosted, pass.report(), clock.nanoTime() - beganNanos);
+            }
+            return OptionalLong.of(bytes);
+        }
+
+        private boolean mayBeDue() {
+            Shortage shortage = shortages.get(hosted.log().id());
+            if (shortage != null && disk.reservableBytes() < shortage.neededBytes) {
+                return false;
+            }
+            return disk.isFull()
+                    ? hosted.log().settings().compaction().enabled() // The log decides when it gets the request.
+                    : hosted.log().isCompactionDue(clock.ages(), highWatermark);
+        }
+
+        private CompactionRequest request(StableLog known) {
+            // A smaller map makes a pass use its scratch file sooner, and still covers the whole log (H20).
+            long keyMapBytes = memory.workBytes(Math.max(
+                    CompactionRequest.KEY_MAP_BYTES_MIN,
+                    config.keyMapBytes() / (isInternal ? INTERNAL_MAP_DIVISOR : 1)));
+            long[] producerIds = known.producerIds();
+            Arrays.sort(producerIds);
+            return new CompactionRequest(
+                            clock.ages(),
+                            highWatermark,
+                            known.lastStableOffset(),
+                            id -> Arrays.binarySearch(producerIds, id) >= 0,
+                            keyMapBytes)
+                    .withSpace(disk)
+                    .withHorizonMax(known.horizonMax());
+        }
+
+        boolean hasAdvanced() {
+            return hosted.log().compactedEndOffset() > previousEndOffset;
+        }
+
+        void close() {
+            if (pass != null) {
+                pass.close();
+            }
+        }
     }
 
     /** Thrown when logs could not be compacted. They are retried. */
@@ -214,36 +304,6 @@ public final class Compactor {
         }
     }
 
-    private void compact(HostedPartition hosted, Round round, boolean isUrgent)
-            throws LogException, InterruptedException {
-        long previousEndOffset = hosted.log().compactedEndOffset();
-        Optional<CompactionPass> due = request(hosted, isUrgent).flatMap(hosted.log()::compaction);
-        if (due.isEmpty()) {
-            return;
-        }
-        long passBegan = System.nanoTime();
-        try (CompactionPass pass = due.get()) {
-            while (!pass.isDone()) {
-                if (!isUrgent) {
-                    serveUrgent(round);
-                }
-                long stepBytes = Math.min(MAX_STEP_BYTES, bytesPerSecond.getAsLong() / STEPS_PER_SECOND);
-                long began = System.nanoTime();
-                long bytes = pass.step(stepBytes, clock.currentTimeMillis());
-                movedBytes.add(bytes);
-                if (began - backlog.surveyNanos() >= SURVEY_NANOS) {
-                    survey();
-                }
-                if (stopped.await(pauseNanos(bytes, System.nanoTime() - began), TimeUnit.NANOSECONDS)) {
-                    return;
-                }
-            }
-            // T18: a reader that has read aborted records just before this pass removed them still needs their ranges.
-            hosted.partition().abortedRecordsRemoved(previousEndOffset);
-            noteResult(hosted, pass.report(), System.nanoTime() - passBegan);
-        }
-    }
-
     private void noteResult(HostedPartition hosted, CompactionReport report, long passNanos) {
         CompactionReport.Sizes sizes = report.sizes();
         shortages.remove(hosted.log().id());
@@ -252,7 +312,7 @@ public final class Compactor {
             return;
         }
         long pauseNanos = Math.max(config.checkInterval().toNanos(), SHORTAGE_PAUSE_FACTOR * passNanos);
-        shortages.put(hosted.log().id(), new Shortage(sizes.neededBytes(), System.nanoTime() + pauseNanos));
+        shortages.put(hosted.log().id(), new Shortage(sizes.neededBytes(), clock.nanoTime() + pauseNanos));
         LOG.warn(
                 "partition {}: compaction freed {}, but skipped {} segments, the smallest of which needed {} of disk space;"
                         + " it continues when that much is free above half of disk.watermark.hard.bytes (now {})",
@@ -261,54 +321,6 @@ public final class Compactor {
                 sizes.skippedSegments(),
                 Sizes.of(sizes.neededBytes()),
                 Sizes.of(disk.reservableBytes()));
-    }
-
-    private long pauseNanos(long bytes, long stepNanos) {
-        if (bytes == 0) {
-            return WAIT_NANOS;
-        }
-        double shortest = 1e9 * bytes / bytesPerSecond.getAsLong() - stepNanos;
-        double longest = 1e9 * bytes / backlog.neededBytesPerSecond() - stepNanos;
-        long paced = pace.charge(bytes, Math.min((long) longest, BackgroundPace.MAX_PAUSE_NANOS));
-        return Math.max((long) shortest, paced);
-    }
-
-    /** Returns empty if no pass is due, or if the replica cannot tell its last stable offset now. */
-    private Optional<CompactionRequest> request(HostedPartition hosted, boolean isUrgent) throws InterruptedException {
-        // It is read first, so that the producer of every batch below it is among the ids unless it has expired.
-        long highWatermark = hosted.partition().highWatermark();
-        boolean mayBeDue = disk.isFull()
-                ? hosted.log().settings().compaction().enabled() // The log decides when it gets the request.
-                : hosted.log().isCompactionDue(clock.ages(), highWatermark);
-        if (!mayBeDue) {
-            return Optional.empty();
-        }
-        // A smaller map makes a pass use its scratch file sooner, and still covers the whole log (H20).
-        long keyMapBytes = memory.workBytes(Math.max(
-                CompactionRequest.KEY_MAP_BYTES_MIN, config.keyMapBytes() / (isUrgent ? URGENT_MAP_DIVISOR : 1)));
-        return stableLog(hosted.partition()).map(stable -> {
-            long[] producerIds = stable.producerIds();
-            Arrays.sort(producerIds);
-            return new CompactionRequest(
-                            clock.ages(),
-                            highWatermark,
-                            stable.lastStableOffset(),
-                            id -> Arrays.binarySearch(producerIds, id) >= 0,
-                            keyMapBytes)
-                    .withSpace(disk)
-                    .withHorizonMax(stable.horizonMax());
-        });
-    }
-
-    private Optional<StableLog> stableLog(Partition partition) throws InterruptedException {
-        CompletableFuture<Optional<StableLog>> answer =
-                partition.stableLog().completeOnTimeout(Optional.empty(), ANSWER_SECONDS, TimeUnit.SECONDS);
-        while (!answer.isDone()) {
-            if (stopped.await(WAIT_NANOS, TimeUnit.NANOSECONDS)) {
-                return Optional.empty();
-            }
-        }
-        return answer.join();
     }
 
     private static void logReport(HostedPartition hosted, CompactionReport report) {
@@ -332,10 +344,5 @@ public final class Compactor {
                     report.records().withoutKey(),
                     report.compactedTo());
         }
-    }
-
-    /** Stops compaction after the current step. */
-    public void stop() {
-        stopped.countDown();
     }
 }

@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.upkeep;
 
-import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.node.config.ScrubConfig;
 import io.varve.node.health.NodeHealth;
-import io.varve.replication.BackgroundPace;
 import io.varve.replication.MissingSnapshots;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.LogException;
-import io.varve.storage.LogException.Kind;
 import io.varve.storage.LogId;
 import io.varve.storage.PartitionLog;
 import io.varve.storage.PartitionLog.Scrubbed;
@@ -24,7 +21,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * on every replica. The log itself reports any damage. The scrubber also adds the producer snapshots that a log lacks (H19). A restart
  * continues its pass or its pause (H4, H22). <i>Thread-safe</i>; steps are confined to one thread.
  */
-public final class Scrubber {
+public final class Scrubber implements Job {
 
     /** The reason of the notice for a pass that takes too long. */
     public static final String OVERDUE = "SCRUB_OVERDUE";
@@ -46,13 +42,8 @@ public final class Scrubber {
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
-    private static final int STEP_BYTES = 1 << 20;
-    private static final Duration FIRST_DELAY = Duration.ofMinutes(1);
-    private static final Duration AFTER_FAILURE = Duration.ofSeconds(1);
-    /** How soon a new rate limit is noticed. */
+    /** How soon the end of a rate of 0 is noticed. */
     private static final Duration RATE_CHECK = Duration.ofSeconds(1);
-
-    private static final long NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
 
     /** How often the position is handed to the directory, which stores it. A longer pause is also divided into steps of this length. */
     private static final Duration SAVE_INTERVAL = Duration.ofMinutes(1);
@@ -64,8 +55,6 @@ public final class Scrubber {
 
     private final DataDirectory directory;
     private final ScrubConfig config;
-    private final LongSupplier bytesPerSecond;
-    private final BackgroundPace pace;
     private final SnapshotAdder snapshots;
     private final NodeHealth health;
     private final InstantSource clock;
@@ -77,8 +66,6 @@ public final class Scrubber {
     private long offset;
     private long snapshotOffset; // where the search for the current log's missing snapshots continues
     private @Nullable CompletableFuture<Optional<MissingSnapshots.Added>> adding;
-    private long lastStepBytes;
-    private long lastStepEndNanos;
     private boolean inPass;
     private boolean isLogDamaged;
     private long sinceMillis; // when the pass or the pause began
@@ -88,17 +75,13 @@ public final class Scrubber {
     private volatile int leftInPass; // volatile: written by steps, read by metrics
     private volatile long overdueSeconds; // volatile: the same
 
-    /** @param bytesPerSecond the current limit, which a cluster config may change at any time; 0 pauses scrubbing */
     public Scrubber(
             DataDirectory directory,
             ScrubConfig config,
-            LongSupplier bytesPerSecond,
-            BackgroundPace pace,
             SnapshotAdder snapshots,
             NodeHealth health,
             InstantSource clock) {
-        this.bytesPerSecond = bytesPerSecond;
-        this.pace = pace;
+
         this.directory = directory;
         this.config = config;
         this.snapshots = snapshots;
@@ -134,21 +117,20 @@ public final class Scrubber {
         leftInPass = left.size();
     }
 
-    /** Hands the position to the directory. Call it once more when the timer has terminated. */
-    public void savePosition() {
+    @Override
+    public void suspend() {
+        savePosition();
+    }
+
+    /** Hands the position to the directory. */
+    private void savePosition() {
         savedMillis = clock.millis();
         directory.setScrubPosition(new ScrubPosition(sinceMillis, left.peek(), offset));
     }
 
-    /** Starts scrubbing on a dedicated timer. It stops when the timer does. */
-    public void start(SteadyTimer timer) {
-        Duration first = config.interval().compareTo(FIRST_DELAY) < 0 ? config.interval() : FIRST_DELAY;
-        timer.paced("scrubbing", first, AFTER_FAILURE, this::step);
-    }
-
-    /** Runs one step, and returns the pause before the next. A log that fails is skipped until the next pass. */
-    Duration step() throws LogException {
-        long rate = bytesPerSecond.getAsLong();
+    /** A log that fails is skipped until the next pass. */
+    @Override
+    public Completed step(long maxBytes) throws LogException {
         long nowMillis = clock.millis();
         if (nowMillis < sinceMillis) { // The wall clock was set back. That changes the order, so a pass starts again.
             sinceMillis = nowMillis;
@@ -158,27 +140,22 @@ public final class Scrubber {
                 enqueue(id -> true);
             }
         }
-        reportOverdue(rate, nowMillis);
+        reportOverdue(maxBytes == 0, nowMillis);
         if (Math.abs(nowMillis - savedMillis) >= SAVE_INTERVAL.toMillis()) {
             savePosition();
         }
-        if (rate == 0) {
-            return RATE_CHECK;
+        if (maxBytes == 0) {
+            return new Completed(0, RATE_CHECK);
         }
         long pauseMillis = sinceMillis + config.interval().toMillis() - nowMillis;
         if (!inPass && pauseMillis > 0) {
-            return Duration.ofMillis(Math.min(pauseMillis, SAVE_INTERVAL.toMillis()));
+            return new Completed(0, Duration.ofMillis(Math.min(pauseMillis, SAVE_INTERVAL.toMillis())));
         }
-        long owedNanos = lastStepBytes * NANOS_PER_SECOND / rate - (System.nanoTime() - lastStepEndNanos);
-        if (lastStepBytes > 0 && owedNanos > 0) {
-            return Duration.ofNanos(Math.min(owedNanos, RATE_CHECK.toNanos()));
-        }
-        lastStepBytes = 0;
         boolean done = false;
         try {
-            long nanos = inPass ? next() : begin();
+            long readBytes = inPass ? next(maxBytes) : begin();
             done = true;
-            return Duration.ofNanos(nanos);
+            return new Completed(readBytes, adding == null ? Duration.ZERO : SNAPSHOT_POLL);
         } finally {
             if (!done) {
                 skip();
@@ -189,9 +166,9 @@ public final class Scrubber {
         }
     }
 
-    private void reportOverdue(long rate, long nowMillis) {
+    private void reportOverdue(boolean isPaused, long nowMillis) {
         long before = overdueSeconds;
-        long runningMillis = inPass && rate > 0 ? nowMillis - sinceMillis : 0;
+        long runningMillis = inPass && !isPaused ? nowMillis - sinceMillis : 0;
         long seconds = Math.max(0, runningMillis - PASS_MAX.toMillis()) / 1000;
         overdueSeconds = seconds;
         if (seconds > 0 && seconds != before) {
@@ -217,7 +194,8 @@ public final class Scrubber {
         return 0;
     }
 
-    private long next() throws LogException {
+    /** Returns the bytes that it has read. */
+    private long next(long maxBytes) throws LogException {
         LogId id = left.peek();
         if (id == null) {
             return 0; // All logs from the stored position on have been deleted.
@@ -235,7 +213,7 @@ public final class Scrubber {
         }
         snapshotOffset = SNAPSHOTS_COMPLETE;
         try {
-            Scrubbed done = log.scrub(offset, STEP_BYTES);
+            Scrubbed done = log.scrub(offset, (int) maxBytes);
             bytes.add(done.bytes());
             repaired.add(done.repaired());
             if (done.damaged() > 0) { // H4: the log continues past its holes.
@@ -245,12 +223,12 @@ public final class Scrubber {
             if (done.finished()) {
                 skip();
             }
-            return charge(done.bytes());
+            return done.bytes();
         } catch (LogException e) {
-            if (e.kind() == Kind.DAMAGED) {
+            if (e.kind() == LogException.Kind.DAMAGED) {
                 countDamaged();
                 LOG.error("scrubbing: {}", e.getMessage());
-            } else if (e.kind() != Kind.CLOSED) {
+            } else if (e.kind() != LogException.Kind.CLOSED) {
                 throw e;
             }
             skip();
@@ -271,7 +249,7 @@ public final class Scrubber {
                 adding == null ? snapshots.add(id, snapshotOffset) : adding;
         adding = pending.isDone() ? null : pending;
         if (adding != null) {
-            return SNAPSHOT_POLL.toNanos();
+            return 0;
         }
         Optional<MissingSnapshots.Added> added = Optional.empty();
         try {
@@ -280,13 +258,7 @@ public final class Scrubber {
             LOG.warn("scrubbing: could not add a producer snapshot to log {}: {}", id, e.getMessage());
         }
         snapshotOffset = added.map(MissingSnapshots.Added::endOffset).orElse(SNAPSHOTS_COMPLETE);
-        return charge(added.map(MissingSnapshots.Added::replayedBytes).orElse(0L));
-    }
-
-    private long charge(long readBytes) {
-        lastStepBytes = readBytes;
-        lastStepEndNanos = System.nanoTime();
-        return pace.charge(readBytes, BackgroundPace.MAX_PAUSE_NANOS);
+        return added.map(MissingSnapshots.Added::replayedBytes).orElse(0L);
     }
 
     private void skip() {

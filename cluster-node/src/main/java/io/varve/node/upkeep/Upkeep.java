@@ -31,7 +31,10 @@ public record Upkeep(
 
     private static final Logger LOG = LoggerFactory.getLogger(Upkeep.class);
     private static final Duration STRAY_AGE = Duration.ofHours(24);
-    private static final Duration FULL_DISK_CHECK = Duration.ofSeconds(5);
+
+    /** How often a full disk is searched for something to free. */
+    public static final Duration FULL_DISK_CHECK = Duration.ofSeconds(5);
+
     private static final Duration STRAY_CHECK = Duration.ofHours(1);
     private static final Duration STORE_TIMERS = Duration.ofSeconds(3);
 
@@ -42,10 +45,14 @@ public record Upkeep(
     public void start(SteadyTimer timer, TimersConfig intervals, Duration diskCheck) {
         timer.every("disk check", diskCheck, this::checkDisk);
         timer.every("retention", FIRST_CHECK, intervals.retentionCheck(), whileOnline(this::maintain));
-        FirstSegments firstSegments = new FirstSegments(disk);
-        timer.every("freeing a full disk", FULL_DISK_CHECK, whileOnline(() -> freeFullDisk(firstSegments)));
+
+        timer.every("freeing a full disk", FULL_DISK_CHECK, whileOnline(this::freeFullDisk));
         timer.every("timed flush", intervals.flush(), whileOnline(this::flush));
         timer.every("checkpoint", intervals.checkpoint(), whileOnline(this::checkpoint));
+        timer.every(
+                "erasing the journal",
+                Erasure.interval(intervals.retentionCheck()),
+                whileOnline(directory::eraseJournal));
         timer.every("storing timers", STORE_TIMERS, whileOnline(directory::storeTimers));
         timer.every("deleting stray logs", FIRST_CHECK, STRAY_CHECK, whileOnline(this::deleteStrays));
     }
@@ -59,12 +66,10 @@ public record Upkeep(
     }
 
     /** Applies retention more often than usual, so that writes resume soon after an operator has lowered it or a queue has caught up. Leaders do so for their full followers too. */
-    private void freeFullDisk(FirstSegments firstSegments) throws LogException {
+    private void freeFullDisk() throws LogException {
         boolean isFull = disk.now().state() == DiskWatch.State.FULL;
         if (isFull) {
             deleteStrays();
-            firstSegments.shrink(
-                    partitions.all().stream().map(HostedPartition::log).toList());
         }
         boolean refusesForQueue = disk.isNearlyFull()
                 && partitions.all().stream()

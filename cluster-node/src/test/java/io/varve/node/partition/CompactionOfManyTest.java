@@ -4,15 +4,18 @@ package io.varve.node.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.varve.loop.Loop;
 import io.varve.loop.LoopClock;
+import io.varve.loop.LoopThread;
 import io.varve.memory.StateMemory;
-import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.node.config.CompactionConfig;
 import io.varve.node.config.DiskConfig;
 import io.varve.node.health.NodeHealth;
 import io.varve.node.upkeep.CompactionDisk;
 import io.varve.node.upkeep.Compactor;
 import io.varve.node.upkeep.DiskWatch;
+import io.varve.node.upkeep.Job;
+import io.varve.node.upkeep.Maintenance;
 import io.varve.node.upkeep.TaskHealth;
 import io.varve.replication.BackgroundPace;
 import io.varve.replication.LoopGroup;
@@ -51,9 +54,9 @@ class CompactionOfManyTest {
 
         Path data = directory.resolve("data");
 
-        SteadyTimer timer = new SteadyTimer("compaction", tasks);
         try (DataDirectory logs = TestReplicas.directory(new RealFiles(), data);
-                LoopGroup loops = new LoopGroup(1, 0)) {
+                LoopGroup loops = new LoopGroup(1, 0);
+                Loop scheduler = LoopThread.factory().open("maintenance", () -> {})) {
             PartitionTable table = new PartitionTable();
             for (int i = 0; i < PARTITIONS; i++) {
                 table.put(hosted(logs.create(new LogId(new UUID(3, 3), i), LogSettings.DEFAULT), loops));
@@ -61,20 +64,19 @@ class CompactionOfManyTest {
             DiskWatch disk = new DiskWatch(new DiskConfig(0, 0, Duration.ofSeconds(1)), 1, data, health, why -> {});
             Compactor compactor = new Compactor(
                     new CompactionConfig(Duration.ofMillis(1), 1 << 20, 1 << 20),
-                    () -> 1 << 20,
                     table,
                     new CompactionDisk(disk, () -> {}),
                     StateMemory.unbounded(),
-                    new BackgroundPace(System::nanoTime),
                     LoopClock.SYSTEM);
 
-            timer.every("compaction", Duration.ofMillis(1), compactor::compactDueLogs);
+            new Maintenance(scheduler, Runnable::run, 1, new BackgroundPace(() -> 0), tasks)
+                    .add(compactor.userTopics(), Job.Kind.COMPACTION, null, Duration.ZERO);
 
             await().untilAsserted(() -> assertThat(asked)
                     .hasSize(PARTITIONS)
-                    .allSatisfy((partition, times) -> assertThat(times).isGreaterThan(2)));
+                    .allSatisfy((partition, times) -> assertThat(times).isGreaterThan(1)));
             assertThat(tasks.failing()).isEqualTo(1);
-            assertThat(tasks.failures()).isGreaterThan(1);
+            assertThat(tasks.failures()).isPositive();
             assertThat(health.isReady()).isTrue();
             assertThat(health.warnings()).singleElement().satisfies(warning -> {
                 assertThat(warning.reason()).isEqualTo("TASK_FAILED");
@@ -86,8 +88,6 @@ class CompactionOfManyTest {
 
             await().untilAsserted(() -> assertThat(health.warnings()).isEmpty());
             assertThat(tasks.failing()).isZero();
-        } finally {
-            timer.shutdownNow();
         }
     }
 

@@ -60,7 +60,7 @@ class CompactionOfTransactionsTest {
         loops = new LoopGroup(1, 0);
         partition = Partition.open("keys-0", TestReplicas.settings(1), log, TestReplicas.runtime(loops, 1));
         partition.onMetadata(SoleNode.leads(1), SoleNode.ONE).get(10, TimeUnit.SECONDS);
-        compactor = TestReplicas.compactor(partition, log, directory, 5000);
+        compactor = TestReplicas.compactor(partition, log, directory, 5000).compactor();
     }
 
     @AfterEach
@@ -108,21 +108,21 @@ class CompactionOfTransactionsTest {
     void shouldReportItsBacklogUntilAPassHasRemovedIt(@TempDir Path directory) throws Exception {
         append(data(-1, "old"), data(-1, "new"));
         log.roll().join();
-        Compactor stopped = TestReplicas.compactor(partition, log, directory, 5000);
-        stopped.stop();
-
-        stopped.compactDueLogs();
+        Compactor stopped =
+                TestReplicas.compactor(partition, log, directory, 5000).compactor();
+        stopped.userTopics().step(1);
+        stopped.userTopics().suspend();
         assertThat(stopped.backlogBytes()).isEqualTo(log.sizeBytes());
 
-        assertThat(compactor.compactDueLogs()).isZero();
-        assertThat(compactor.compactDueLogs()).isPositive();
+        assertThat(TestReplicas.round(compactor.userTopics())).isZero();
+        assertThat(TestReplicas.round(compactor.userTopics())).isPositive();
         assertThat(compactor.backlogBytes()).isZero();
         assertThat(compactor.movedBytes()).isGreaterThan(stopped.backlogBytes());
     }
 
     private void compact() throws Exception {
         log.roll().join();
-        compactor.compactDueLogs();
+        TestReplicas.round(compactor.userTopics());
     }
 
     /** Appends as a coordinator does, which needs neither sequences nor another coordinator's consent. */

@@ -11,7 +11,7 @@ import io.varve.node.health.NodeHealth;
 import io.varve.node.upkeep.CompactionDisk;
 import io.varve.node.upkeep.Compactor;
 import io.varve.node.upkeep.DiskWatch;
-import io.varve.replication.BackgroundPace;
+import io.varve.node.upkeep.Job;
 import io.varve.replication.LoopGroup;
 import io.varve.replication.NodeFacts;
 import io.varve.replication.Partition;
@@ -56,20 +56,14 @@ public final class TestReplicas {
     }
 
     /** Returns a compactor of one partition, whose clock stands still. */
-    static Compactor compactor(Partition partition, PartitionLog log, Path watchedDirectory, long nowMillis) {
+    static Compaction compactor(Partition partition, PartitionLog log, Path watchedDirectory, long nowMillis) {
         PartitionTable table = new PartitionTable();
         table.put(new HostedPartition("keys", partition, log));
         var disk = new DiskWatch(
                 new DiskConfig(0, 0, Duration.ofSeconds(1)), 1, watchedDirectory, new NodeHealth(), why -> {});
         var config = new CompactionConfig(Duration.ofSeconds(1), 1 << 30, 1 << 20);
-        return new Compactor(
-                config,
-                config::bytesPerSecond,
-                table,
-                new CompactionDisk(disk, () -> {}),
-                StateMemory.unbounded(),
-                new BackgroundPace(System::nanoTime),
-                new LoopClock() {
+        return new Compaction(new Compactor(
+                config, table, new CompactionDisk(disk, () -> {}), StateMemory.unbounded(), new LoopClock() {
                     @Override
                     public long nanoTime() {
                         return System.nanoTime();
@@ -79,7 +73,24 @@ public final class TestReplicas {
                     public long currentTimeMillis() {
                         return nowMillis;
                     }
-                });
+                }));
+    }
+
+    /** Runs a compactor's job of the users' topics on the calling thread. */
+    record Compaction(Compactor compactor) {
+        Duration compactDueLogs() throws Exception {
+            return round(compactor.userTopics());
+        }
+    }
+
+    /** Steps a job until it has completed a round, and returns the pause that it asks for. */
+    static Duration round(Job job) throws Exception {
+        while (true) {
+            if (job.step(1 << 20) instanceof Job.Completed completed) {
+                return completed.pause();
+            }
+            Thread.yield();
+        }
     }
 
     /** A stub node with this node epoch; 0 means that it is not registered. */

@@ -16,7 +16,6 @@ import io.varve.node.upkeep.DiskWatch;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
-import io.varve.replication.BackgroundPace;
 import io.varve.replication.LoopGroup;
 import io.varve.replication.Partition;
 import io.varve.storage.Chunk;
@@ -33,7 +32,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -73,12 +71,12 @@ class UrgentCompactionTest {
         log.roll().join();
         append(log, 100, "a");
         host("keys", log);
-        compactor(Duration.ofHours(1), () -> 1 << 30).compactDueLogs();
+        TestReplicas.round(compactor().userTopics());
         assertThat(log.sizeBytes()).isGreaterThan(100_000);
         leaveFree(HARD_BYTES - 1);
         assertThat(disk.now().state()).isEqualTo(DiskWatch.State.FULL);
 
-        compactor(Duration.ofHours(1), () -> 1 << 30).compactDueLogs();
+        TestReplicas.round(compactor().userTopics());
 
         measure();
         assertThat(log.sizeBytes()).isLessThan(2_000);
@@ -100,7 +98,7 @@ class UrgentCompactionTest {
             files = follower.files;
             leaveFree(HARD_BYTES - 1);
 
-            compactor(Duration.ofHours(1), () -> 1 << 30).compactDueLogs();
+            TestReplicas.round(compactor().userTopics());
 
             table.remove(hosted);
             measure();
@@ -118,16 +116,16 @@ class UrgentCompactionTest {
         host("keys", log);
         long sizeBytes = log.sizeBytes();
         leaveFree(HARD_BYTES - 1);
-        Compactor compactor = compactor(Duration.ofHours(1), () -> 1 << 30);
+        Compactor compactor = compactor();
 
-        assertThat(compactor.compactDueLogs()).isPositive();
+        assertThat(TestReplicas.round(compactor.userTopics())).isPositive();
         long movedBytes = compactor.movedBytes();
-        compactor.compactDueLogs();
+        TestReplicas.round(compactor.userTopics());
         assertThat(compactor.movedBytes()).isEqualTo(movedBytes).isPositive();
         assertThat(log.sizeBytes()).isEqualTo(sizeBytes);
 
         leaveFree(HARD_BYTES / 2 + sizeBytes);
-        compactor.compactDueLogs();
+        TestReplicas.round(compactor.userTopics());
         assertThat(log.compactedEndOffset()).isEqualTo(30);
         assertThat(log.sizeBytes()).isLessThan(sizeBytes);
     }
@@ -141,18 +139,17 @@ class UrgentCompactionTest {
         PartitionLog offsets = create(0);
         append(offsets, 2, "group");
         host("__consumer_offsets", offsets);
-        boolean[] hasOvertaken = {false};
+        Compactor compactor = compactor();
+        while (compactor.movedBytes() == 0) {
+            compactor.userTopics().step(100);
+        }
 
-        compactor(
-                        Duration.ZERO,
-                        () -> { // A pass asks for the rate at every step.
-                            offsets.roll().join();
-                            hasOvertaken[0] |= offsets.compactedEndOffset() == 2 && large.compactedEndOffset() == 0;
-                            return 1 << 30;
-                        })
-                .compactDueLogs();
+        offsets.roll().join();
+        TestReplicas.round(compactor.internalTopics());
 
-        assertThat(hasOvertaken[0]).isTrue();
+        assertThat(offsets.compactedEndOffset()).isEqualTo(2);
+        assertThat(large.compactedEndOffset()).isZero();
+        TestReplicas.round(compactor.userTopics());
         assertThat(large.compactedEndOffset()).isEqualTo(50);
     }
 
@@ -195,14 +192,12 @@ class UrgentCompactionTest {
         disk.update(files.freeBytes(DATA));
     }
 
-    private Compactor compactor(Duration checkInterval, LongSupplier bytesPerSecond) {
+    private Compactor compactor() {
         return new Compactor(
-                new CompactionConfig(checkInterval, 1 << 30, 1 << 20),
-                bytesPerSecond,
+                new CompactionConfig(Duration.ofHours(1), 1 << 30, 1 << 20),
                 table,
                 new CompactionDisk(disk, this::measure),
                 StateMemory.unbounded(),
-                new BackgroundPace(System::nanoTime),
                 LoopClock.SYSTEM);
     }
 }

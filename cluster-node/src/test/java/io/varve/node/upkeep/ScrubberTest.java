@@ -8,7 +8,6 @@ import io.varve.node.config.ScrubConfig;
 import io.varve.node.health.NodeHealth;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
-import io.varve.replication.BackgroundPace;
 import io.varve.replication.MissingSnapshots;
 import io.varve.storage.Chunk;
 import io.varve.storage.DataDirectory;
@@ -80,7 +79,7 @@ class ScrubberTest {
             assertThat(restarts).isLessThan(LOGS * BATCHES);
             restart();
             for (int i = 0; i < 5; i++) {
-                scrubber.step();
+                scrubber.step(Math.min(rate, 1 << 20));
             }
             read += scrubber.bytes();
         }
@@ -92,7 +91,7 @@ class ScrubberTest {
     void shouldStartItsPassesAtDifferentLogs() throws LogException { // H4
         Set<LogId> first = new HashSet<>();
         for (int pass = 0; pass < 20; pass++) {
-            scrubber.step();
+            scrubber.step(Math.min(rate, 1 << 20));
             first.add(directory.scrubPosition().log());
             finishPass();
             now = now.plus(WEEK);
@@ -120,12 +119,12 @@ class ScrubberTest {
 
     @Test
     void shouldSaveItsPositionEveryMinute() throws LogException {
-        scrubber.step();
-        scrubber.step();
+        scrubber.step(Math.min(rate, 1 << 20));
+        scrubber.step(Math.min(rate, 1 << 20));
         assertThat(directory.scrubPosition().offset()).isZero();
 
         now = now.plusSeconds(60);
-        scrubber.step();
+        scrubber.step(Math.min(rate, 1 << 20));
 
         assertThat(directory.scrubPosition().offset()).isEqualTo(1);
     }
@@ -136,21 +135,21 @@ class ScrubberTest {
         now = now.plus(WEEK).minusSeconds(1);
         restart();
 
-        assertThat(scrubber.step()).isEqualTo(Duration.ofSeconds(1));
+        assertThat(scrubber.step(Math.min(rate, 1 << 20)).pause()).isEqualTo(Duration.ofSeconds(1));
         assertThat(scrubber.logsLeft()).isZero();
 
         now = now.plusSeconds(1);
-        scrubber.step();
+        scrubber.step(Math.min(rate, 1 << 20));
         assertThat(scrubber.logsLeft()).isEqualTo(LOGS);
     }
 
     @Test
     void shouldWarnWhileAPassTakesMoreThanAWeekUnlessItIsDisabled() throws LogException {
-        scrubber.step();
+        scrubber.step(Math.min(rate, 1 << 20));
         now = now.plus(WEEK).plusSeconds(7200);
         restart();
 
-        scrubber.step();
+        scrubber.step(Math.min(rate, 1 << 20));
         assertThat(scrubber.overdueSeconds()).isEqualTo(7200);
         assertThat(health.warnings()).singleElement().satisfies(warning -> {
             assertThat(warning.reason()).isEqualTo(Scrubber.OVERDUE);
@@ -158,12 +157,12 @@ class ScrubberTest {
         });
 
         rate = 0;
-        scrubber.step();
+        scrubber.step(Math.min(rate, 1 << 20));
         assertThat(health.warnings()).isEmpty();
 
         rate = Long.MAX_VALUE;
         finishPass();
-        scrubber.step();
+        scrubber.step(Math.min(rate, 1 << 20));
         assertThat(health.warnings()).isEmpty();
         assertThat(scrubber.overdueSeconds()).isZero();
     }
@@ -188,25 +187,18 @@ class ScrubberTest {
     private void finishPass() throws LogException {
         for (int steps = 0; scrubber.passes() == 0; steps++) {
             assertThat(steps).isLessThan(1000);
-            scrubber.step();
+            scrubber.step(Math.min(rate, 1 << 20));
         }
     }
 
     private void restart() throws LogException {
-        scrubber.savePosition();
+        scrubber.suspend();
         directory.close();
         directory = DataDirectory.open(files, ROOT, DirectorySettings.of(Runnable::run));
         scrubber = scrubber();
     }
 
     private Scrubber scrubber() {
-        return new Scrubber(
-                directory,
-                new ScrubConfig(rate, WEEK),
-                () -> rate,
-                new BackgroundPace(() -> 0),
-                this::addSnapshot,
-                health,
-                () -> now);
+        return new Scrubber(directory, new ScrubConfig(rate, WEEK), this::addSnapshot, health, () -> now);
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.directory;
 
+import io.varve.storage.CompactionSpace;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.DirectoryIdentity;
 import io.varve.storage.DirectorySettings;
@@ -59,6 +60,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     private final CleanStopMark cleanStop;
     private final TimersFile timers;
     private final ArrivalsFile arrivals;
+    private volatile CompactionSpace rewriteSpace = CompactionSpace.UNLIMITED; // volatile: set once, read by any thread
     private boolean closedCleanly;
 
     private @Nullable LogException failure; // guarded by this
@@ -318,6 +320,16 @@ public final class OpenDirectory implements DataDirectory, LogHome {
         } catch (IOException e) {
             throw LogException.of(path + ": probing for space", e);
         }
+    }
+
+    @Override
+    public void limitRewrites(CompactionSpace space) {
+        rewriteSpace = space;
+    }
+
+    @Override
+    public CompactionSpace rewriteSpace() {
+        return rewriteSpace;
     }
 
     @Override

@@ -4,6 +4,7 @@ package io.varve.storage.segment;
 import io.varve.storage.IoPool.Step;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /** An operation on a log's files that is serialized with the log's writes. */
@@ -41,5 +42,14 @@ final class Change<T extends @Nullable Object> {
     Runnable run() throws IOException {
         T value = body.run();
         return () -> result.complete(value);
+    }
+
+    /** Returns the result of a change that is done, or throws its failure. */
+    static <R> R resultOf(CompletableFuture<R> done) throws IOException {
+        try {
+            return done.join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof IOException io ? io : new IOException(e.getCause());
+        }
     }
 }

@@ -49,7 +49,7 @@ final class LogCompaction implements CompactionPass {
     private final LogState state;
     private final LogWriter writer;
     private final ColdReads reads;
-    private final LogChanges changes;
+
     private final CompactionPlan plan;
     private final CompactionSpace space;
     private final CompactionMark mark;
@@ -65,17 +65,12 @@ final class LogCompaction implements CompactionPass {
     private long headerBytesRead;
     private boolean closed;
 
-    LogCompaction(
-            LogState state,
-            LogWriter writer,
-            ColdReads reads,
-            LogChanges changes,
-            CompactionPlan plan,
-            CompactionRequest request) {
+    LogCompaction(LogState state, LogWriter writer, ColdReads reads, CompactionPlan plan, CompactionRequest request) {
+
         this.state = state;
         this.writer = writer;
         this.reads = reads;
-        this.changes = changes;
+
         this.plan = plan;
         space = request.space();
         ages = request.ages();
@@ -125,7 +120,8 @@ final class LogCompaction implements CompactionPass {
         if (e instanceof FlushFailedException) {
             state.home.goOffline(cause); // P36
         } else if (cause.kind() == Kind.DAMAGED && state.holes.gaps().isEmpty()) {
-            var unused = writer.submitAction(Step.CHANGE, changes::dropDamagedPrefix);
+            var unused = writer.submitAction(
+                    Step.CHANGE, () -> FirstSegmentErasure.dropDamagedPrefix(state, writer, reads, space));
         }
         return cause;
     }
@@ -222,7 +218,7 @@ final class LogCompaction implements CompactionPass {
         CompletableFuture<?> swap = rewrite == null ? null : rewrite.pendingSwap();
         if (swap == null) {
             deleteFiles();
-        } else { // The pending swap may still use its file, and the next pass would write one of the same name.
+        } else { // H11: the log counts as being compacted for as long as a swap may still change it.
             var unused = swap.whenComplete((outcome, failure) -> deleteFiles());
         }
     }

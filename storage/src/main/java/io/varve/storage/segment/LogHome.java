@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage.segment;
 
+import io.varve.storage.CompactionSpace;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.IoPool;
 import io.varve.storage.LogException;
@@ -66,4 +67,7 @@ public interface LogHome {
     void goOffline(LogException cause);
 
     Optional<LogException> failure();
+
+    /** Returns the space that repairs and erasures may reserve (H16). */
+    CompactionSpace rewriteSpace();
 }

@@ -138,7 +138,7 @@ final class LogRecovery {
             return damagedBy(mark.get(), checkpoint == null ? 0 : checkpoint.logStartOffset());
         }
         if (files.exists(directory)) {
-            SegmentSwap.finishInterrupted(files, directory);
+            SegmentRewrite.finishInterrupted(files, directory);
         }
         List<Long> bases = files.exists(directory) ? segmentBases() : new ArrayList<>();
         long logStart = checkpoint != null ? checkpoint.logStartOffset() : bases.isEmpty() ? 0 : bases.get(0);

@@ -40,6 +40,9 @@ final class LogRewrite implements AutoCloseable {
         DONE
     }
 
+    /** Adjacent segments that become one. */
+    private record Group(SegmentRewrite file, CompactedWriter writer) {}
+
     private final LogState state;
     private final LogWriter writer;
     private final ColdReads reads;
@@ -52,7 +55,8 @@ final class LogRewrite implements AutoCloseable {
     private MarkerExpiry markers;
     private Phase phase = Phase.NEXT;
     private @Nullable SegmentFilter filter;
-    private @Nullable GroupRewrite group;
+    private @Nullable Group group;
+    private long tombstoneHorizon; // that the segments written so far need
     private long firstTombstone = CompactionMark.NONE_LEFT;
     // The totals for the report.
     private long bytesRead;
@@ -111,8 +115,8 @@ final class LogRewrite implements AutoCloseable {
         } else if (segment.endOffset() <= state.offsets.start()) {
             remaining.remove(); // Retention has deleted it meanwhile.
         } else {
-            SegmentFilter probe =
-                    new SegmentFilter(state, segment, rules, supersededInProbe, markers.copy(), new CompactedWriter());
+            SegmentFilter probe = new SegmentFilter(
+                    state, segment, rules, supersededInProbe, markers.copy(), new CompactedWriter(null));
             if (segment.sizeBytes() <= space.reservableBytes()) {
                 probe.endAtFirstChange();
             }
@@ -134,7 +138,8 @@ final class LogRewrite implements AutoCloseable {
         Segment segment = remaining.element();
         long outputBytes = probe.outputBytes(segment);
         if (group != null) {
-            if ((probe.isChanged() || isSmall(segment)) && group.tryAdd(segment, outputBytes)) {
+            if ((probe.isChanged() || isSmall(segment))
+                    && group.file.tryInclude(segment, group.writer.sizeBytes() + outputBytes)) {
                 beginWrite(group);
             } else {
                 phase = Phase.SWAP;
@@ -143,12 +148,8 @@ final class LogRewrite implements AutoCloseable {
         }
         ReservedSpace reserved = new ReservedSpace(space);
         if ((probe.isChanged() || mergesWithNext(segment)) && reserved.growTo(outputBytes)) {
-            try {
-                group = new GroupRewrite(state, segment, reserved);
-            } catch (IOException | RuntimeException e) {
-                reserved.release();
-                throw e;
-            }
+            SegmentRewrite file = new SegmentRewrite(state, segment, reserved);
+            group = new Group(file, new CompactedWriter(file));
             beginWrite(group);
             return;
         }
@@ -173,23 +174,23 @@ final class LogRewrite implements AutoCloseable {
         return next != null
                 && isSmall(segment)
                 && isSmall(next)
-                && GroupRewrite.fits(state, segment, next, segment.sizeBytes() + next.sizeBytes());
+                && SegmentRewrite.fits(state, segment, next, segment.sizeBytes() + next.sizeBytes());
     }
 
-    private void beginWrite(GroupRewrite open) {
+    private void beginWrite(Group open) {
         filter = new SegmentFilter(state, remaining.element(), rules, supersededInWrite, markers, open.writer());
         phase = Phase.WRITE;
     }
 
     private void write(long maxBytes) throws IOException {
         SegmentFilter writing = Objects.requireNonNull(filter);
-        GroupRewrite open = Objects.requireNonNull(group);
+        Group open = Objects.requireNonNull(group);
         long before = open.writer().sizeBytes();
         bytesRead += writing.advance(maxBytes / 2 + 1);
         bytesWritten += open.writer().sizeBytes() - before;
         sizeAfter += open.writer().sizeBytes() - before;
         if (writing.isAtEnd()) {
-            open.raiseHorizon(writing.removedTombstonesEnd());
+            tombstoneHorizon = Math.max(tombstoneHorizon, writing.removedTombstonesEnd());
             count(writing);
             sizeBefore += remaining.remove().sizeBytes();
             phase = Phase.NEXT;
@@ -205,12 +206,15 @@ final class LogRewrite implements AutoCloseable {
     }
 
     private boolean swap() throws IOException {
-        GroupRewrite done = Objects.requireNonNull(group);
-        if (!done.replace(writer, reads)) {
+        Group done = Objects.requireNonNull(group);
+        done.writer.writeEmpty();
+        done.file.finish();
+        state.compaction.raiseHorizon(tombstoneHorizon); // before the swap makes the removal visible
+        if (!done.file.replace(writer, reads)) {
             return false;
         }
         group = null;
-        done.close();
+        done.file.close();
         phase = filter == null ? Phase.NEXT : Phase.PLACE;
         return true;
     }
@@ -243,14 +247,14 @@ final class LogRewrite implements AutoCloseable {
     /** Returns the swap that must end before {@link #close}, or null. */
     @Nullable
     CompletableFuture<?> pendingSwap() {
-        return group == null ? null : group.pendingSwap();
+        return group == null ? null : group.file.settled();
     }
 
     /** Deletes the unfinished segment, if there is one. */
     @Override
-    public void close() throws IOException {
+    public void close() {
         if (group != null) {
-            group.close();
+            group.file.close();
         }
     }
 }

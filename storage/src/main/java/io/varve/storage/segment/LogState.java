@@ -41,6 +41,7 @@ final class LogState {
     /** When a pass is due in order to remove markers. It is stored with the {@link LogTimers}. */
     volatile long markersDueMillis = Long.MAX_VALUE;
 
+    private int rewrites; // guarded by this
     private volatile LogSettings settings;
     private volatile Segments segments = Segments.NONE;
     private volatile EpochChain chain = EpochChain.EMPTY;
@@ -95,6 +96,11 @@ final class LogState {
             TolerantFile.requireFaultOfFile(e);
             return false;
         }
+    }
+
+    /** Numbers the temporary files of rewrites, of which several can be written for one segment at a time. */
+    synchronized int nextRewrite() {
+        return rewrites++ & Integer.MAX_VALUE;
     }
 
     void discardDeferred() {

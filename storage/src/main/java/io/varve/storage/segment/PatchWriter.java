@@ -2,6 +2,7 @@
 package io.varve.storage.segment;
 
 import io.varve.record.Sizes;
+import io.varve.storage.CompactionSpace;
 import io.varve.storage.LogException;
 import io.varve.storage.LogException.Kind;
 import io.varve.storage.file.FileStore;
@@ -9,16 +10,16 @@ import io.varve.storage.file.StoreFile;
 import io.varve.storage.file.TolerantFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes one patch into a sealed segment (H3). A patch that fits overwrites only the gap's bytes, so a crash leaves at worst the same hole.
- * Otherwise the segment is copied, and the copy replaces it by a rename.
+ * Otherwise it supplies the bytes of a {@link SegmentRewrite}. That copy is not paced, because producers may be waiting for it.
  *
  * <p>{@link #prepare} runs on any thread, and {@link #commit} afterwards on the log's I/O task.
  */
@@ -34,7 +35,7 @@ final class PatchWriter {
     private final long position; // of the patch in the new file
     private final long replacedEnd; // of the old bytes that the patch replaces
     private final long shiftBytes; // by which the bytes after those move
-    private final Path temporary;
+    private @Nullable SegmentRewrite copy;
     private final NavigableSet<Long> skipped = new TreeSet<>(); // the old positions at which the copy could not read
 
     PatchWriter(LogState state, Patch patch) {
@@ -47,7 +48,6 @@ final class PatchWriter {
         position = patch.beginsSegment() ? 0 : gap.position();
         replacedEnd = patch.fits() ? position + patch.sizeBytes() : gap.endPosition();
         shiftBytes = position + patch.sizeBytes() - replacedEnd;
-        temporary = state.directory.resolve(SegmentNames.of(old.baseOffset(), SegmentNames.PATCHING));
     }
 
     private long newSizeBytes() {
@@ -67,30 +67,39 @@ final class PatchWriter {
         }
         reads.withSegmentTransient(old, (segment, source) -> {
             long bytes = source.size() + patch.sizeBytes();
-            long freeBytes = files.freeBytes(state.directory);
-            if (freeBytes < 2 * bytes) { // H16: the copy must not take the room that other logs need.
+            CompactionSpace space = state.home.rewriteSpace();
+            ReservedSpace reserved = new ReservedSpace(space);
+            if (!reserved.growTo(bytes)) {
                 throw new LogException(
                         Kind.DISK_FULL,
-                        "log " + state.id + ": a repair of " + old.path() + " needs " + Sizes.of(2 * bytes)
-                                + " of free space, but the disk has " + Sizes.of(freeBytes));
+                        "log %s: a repair of %s needs %s, but the disk can spare only %s; free some space"
+                                .formatted(state.id, old.path(), Sizes.of(bytes), Sizes.of(space.reservableBytes())));
             }
-            try (StoreFile target = files.open(temporary, FileStore.Mode.REPLACE)) {
-                copy(source, 0, position, target, 0);
-                patch.writeTo(target, position);
-                copy(source, replacedEnd, newSizeBytes() - shiftBytes, target, shiftBytes);
-                target.force();
+            SegmentRewrite target = new SegmentRewrite(state, old, reserved);
+            copy = target;
+            copy(source, 0, position, target, 0);
+            long at = position;
+            for (ByteBuffer batch : patch.batches()) {
+                target.write(batch.duplicate(), at);
+                at += batch.limit();
             }
+            copy(source, replacedEnd, newSizeBytes() - shiftBytes, target, shiftBytes);
+            target.finish(
+                    patch.beginsSegment() ? patch.baseOffset() : old.baseOffset(),
+                    old.endOffset(),
+                    newSizeBytes(),
+                    Math.max(old.newestTimestamp(), patch.newestTimestamp()));
             return true;
         });
     }
 
     /** Leaves zeros for the blocks that cannot be read. They need not belong to a known hole. */
-    private void copy(StoreFile source, long from, long until, StoreFile target, long shift) throws IOException {
+    private void copy(StoreFile source, long from, long until, SegmentRewrite target, long shift) throws IOException {
         long end = Math.min(until, source.size());
         ByteBuffer block = ByteBuffer.allocate(COPY_BYTES);
         for (long at = from; at < end; ) {
             int read = source.read(block.clear().limit((int) Math.min(COPY_BYTES, end - at)), at);
-            target.writeFully(block.flip(), at + shift);
+            target.write(block.flip(), at + shift);
             if (read == 0) {
                 skipped.add(at);
             }
@@ -108,10 +117,14 @@ final class PatchWriter {
                 .reduce(unreadable + TolerantFile.BLOCK_BYTES - unreadable % TolerantFile.BLOCK_BYTES, Math::min);
     }
 
-    void commit(LogWriter writer, ColdReads reads) throws IOException {
+    /** Returns false if the log is changing, so that the patch must be made again. */
+    boolean commit(LogWriter writer, ColdReads reads) throws IOException {
         keepTail(writer);
         List<Long> suspects = skippedOffsets();
-        Segment patched = copies ? swap(writer) : overwrite(writer);
+        Segment patched = copy == null ? overwrite(writer) : swap(writer, copy);
+        if (patched == null) {
+            return false;
+        }
         reads.verifier().rescan(rest(patched, patch.baseOffset(), position));
         suspects.forEach(reads.verifier()::examine);
         Gap again = state.holes.at(patch.endOffset() - 1);
@@ -128,6 +141,7 @@ final class PatchWriter {
                 return true;
             });
         }
+        return true;
     }
 
     /** H9: a segment that was sealed at the recovery point can have batches beyond its end, which the patch would cut off. */
@@ -183,21 +197,31 @@ final class PatchWriter {
             TolerantFile.requireFaultOfFile(e);
             state.holes.replace(gap.baseOffset(), gap.endOffset(), List.of(gap.inNewFile()));
             throw e;
+        } finally {
+            old.overwritten();
         }
         old.publish(old.endOffset(), newSizeBytes(), Math.max(old.newestTimestamp(), patch.newestTimestamp()));
         return old;
     }
 
-    private Segment swap(LogWriter writer) throws IOException {
-        Segment next =
-                new Segment(files, state.directory, patch.beginsSegment() ? patch.baseOffset() : old.baseOffset());
-        next.publish(old.endOffset(), newSizeBytes(), Math.max(old.newestTimestamp(), patch.newestTimestamp()));
-        if (patch.beginsSegment() && state.offsets.start() > state.offsets.durableStart()) {
-            state.offsets.checkpointStart(); // Recovery then deletes the old segment, as one below the start.
-        }
+    private @Nullable Segment swap(LogWriter writer, SegmentRewrite rewrite) throws IOException {
         List<IndexEntry> entries = movedEntries();
+        List<Gap> before = state.holes.in(old);
+        // The old file may have batches that the copy lacks, and may become readable again.
+        boolean keepsOld = !skipped.isEmpty() || (gap.needsNewFile() && patch.endOffset() < gap.endOffset());
+        SegmentRewrite.Outcome outcome = rewrite.commit(writer, keepsOld, next -> {
+            if (shiftBytes == 0 && !patch.beginsSegment()) {
+                next.index().openDamaged();
+            } else {
+                next.index().replace(entries);
+            }
+        });
+        if (outcome != SegmentRewrite.Outcome.DONE) {
+            return null;
+        }
+        Segment next = Objects.requireNonNull(old.successor());
         List<Gap> others = new ArrayList<>();
-        for (Gap other : state.holes.in(old)) {
+        for (Gap other : before) {
             if (other.baseOffset() != gap.baseOffset()) {
                 others.add(other.movedTo(next, other.baseOffset() > gap.baseOffset() ? shiftBytes : 0));
             }
@@ -205,26 +229,7 @@ final class PatchWriter {
         if (patch.endOffset() < gap.endOffset()) {
             others.add(rest(next, patch.endOffset(), position + patch.sizeBytes()));
         }
-        try {
-            if (!skipped.isEmpty() || (gap.needsNewFile() && patch.endOffset() < gap.endOffset())) {
-                state.kept.keep(old); // It has batches that the copy lacks, and may become readable again.
-            }
-            files.rename(temporary, next.path());
-            files.forceDirectory(state.directory);
-        } catch (IOException e) {
-            throw writer.offline("replacing " + old + " with its patched copy", e);
-        }
-        if (shiftBytes == 0 && !patch.beginsSegment()) {
-            next.index().openDamaged();
-        } else {
-            next.index().replace(entries);
-        }
-        state.publish(Objects.requireNonNull(state.segments().replacing(List.of(old), next)));
         state.holes.replace(old.baseOffset(), old.endOffset(), others);
-        old.replacedBy(next);
-        if (next.baseOffset() != old.baseOffset()) {
-            old.delete();
-        }
         return next;
     }
 
@@ -243,9 +248,9 @@ final class PatchWriter {
     }
 
     /** Deletes a copy that has not become the segment. */
-    void discard() throws IOException {
-        if (copies) {
-            files.delete(temporary);
+    void discard() {
+        if (copy != null) {
+            copy.close();
         }
     }
 }

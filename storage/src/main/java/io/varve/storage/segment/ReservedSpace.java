@@ -10,6 +10,7 @@ final class ReservedSpace {
     private final CompactionSpace space;
     private final List<CompactionSpace.Reservation> parts = new ArrayList<>();
     private long sizeBytes;
+    private long usedBytes;
 
     ReservedSpace(CompactionSpace space) {
         this.space = space;
@@ -26,6 +27,12 @@ final class ReservedSpace {
             sizeBytes = totalBytes;
         }
         return true;
+    }
+
+    /** Counts bytes that are about to be written, and works like {@link #growTo} if they exceed the reservation. */
+    boolean add(long bytes) {
+        usedBytes += bytes;
+        return growTo(usedBytes);
     }
 
     /** Releases the space. Idempotent. */

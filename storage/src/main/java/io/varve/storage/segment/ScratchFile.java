@@ -59,7 +59,7 @@ final class ScratchFile implements AutoCloseable {
         bytesWritten += block.limit();
         file.writeFully(block, number * blockBytes);
         block.clear().position(HEADER_BYTES);
-        if (bytesWritten - flushedBytes >= CompactedWriter.FLUSH_BYTES) {
+        if (bytesWritten - flushedBytes >= SegmentRewrite.FLUSH_BYTES) {
             FlushFailedException.force(file);
             flushedBytes = bytesWritten;
         }

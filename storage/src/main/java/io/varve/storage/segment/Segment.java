@@ -25,7 +25,7 @@ final class Segment {
     private final long baseOffset;
     private final SegmentIndex index;
     private final DeferredBatches deferred = new DeferredBatches();
-    /** The path of a segment that compaction wrote under a temporary name, or null if the path follows from the base offset. */
+    /** The path of a segment that was written under a temporary name, or null if the path follows from the base offset. */
     private volatile @Nullable Path explicitPath; // volatile: written under this, read by any thread
     /** The segment that has replaced this one. It is set before this one refuses new readers. */
     private volatile @Nullable Segment successor;
@@ -35,6 +35,7 @@ final class Segment {
     private volatile long sizeBytes;
     private volatile boolean damagedAndWalked; // volatile: set and read by any reader
     private @Nullable StoreFile file; // guarded by this
+    private int revision; // guarded by this
     private int readers; // guarded by this
     private boolean usedRecently; // guarded by this
     private boolean deleted; // guarded by this
@@ -145,6 +146,15 @@ final class Segment {
         if (readers == 0 && (deleted || !usedRecently)) {
             close();
         }
+    }
+
+    /** Returns how often a patch has overwritten bytes of the file. */
+    synchronized int revision() {
+        return revision;
+    }
+
+    synchronized void overwritten() {
+        revision++;
     }
 
     /** Returns the segment that has replaced this one, or null. */

@@ -16,15 +16,12 @@ final class SegmentNames {
     static final String PRODUCERS = ".producers";
     static final String ABORTED = ".aborted";
     static final String TEMPORARY = ".tmp";
-    /** A compacted segment that is still being written. */
-    static final String COMPACTING = ".compacting.tmp";
+    /** The file of a {@link SegmentRewrite} that is still being written. */
+    static final String REWRITE = ".rewrite.tmp";
     /** A complete compacted segment that is about to replace several segments. */
     static final String SWAP = ".swap";
     /** The newest batches of a damaged log, copied from the journal. */
     static final String SALVAGED = ".salvaged";
-
-    /** A copy of a segment with a patch, while it is being written (H3). */
-    static final String PATCHING = ".patching.tmp";
 
     /** A segment file that could not be read completely, and that another file has replaced. */
     static final String UNREADABLE = ".unreadable";

@@ -97,8 +97,9 @@ record SegmentRepair(LogState state, LogWriter writer, ColdReads reads, Producer
         }
         int truncationStamp = state.offsets.truncationStamp();
         try {
-            prepare(change);
+            change.prepare(reads);
         } catch (IOException e) {
+            change.discard();
             throw LogException.of("log " + state.id + ": copying " + segment.path(), e);
         }
         return writer.submit(Step.CHANGE, () -> {
@@ -109,21 +110,11 @@ record SegmentRepair(LogState state, LogWriter writer, ColdReads reads, Producer
                         || !isValid.getAsBoolean()) {
                     return Outcome.RETRY;
                 }
-                change.commit(writer, reads);
-                return Outcome.APPLIED;
+                return change.commit(writer, reads) ? Outcome.APPLIED : Outcome.RETRY;
             } finally {
                 change.discard();
             }
         });
-    }
-
-    private void prepare(PatchWriter change) throws IOException {
-        try {
-            change.prepare(reads);
-        } catch (IOException e) {
-            change.discard();
-            throw e;
-        }
     }
 
     @Override

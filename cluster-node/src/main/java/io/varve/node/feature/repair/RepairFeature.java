@@ -22,12 +22,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Repairs this node's logs, and serves its copies to the repairs of other nodes. <i>Thread-safe</i> once it has started. */
 public final class RepairFeature implements Feature {
-    private static final Logger LOG = LoggerFactory.getLogger(RepairFeature.class);
     private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(30);
 
     /** Producers may wait for a repair, so it shares no threads with the consumers of a backlog. Each caller has one task at a time. */
@@ -37,7 +34,6 @@ public final class RepairFeature implements Feature {
     private final Supplier<DataDirectory> directory;
     private volatile @Nullable HoleRepair repair; // volatile: set at the start, read by loops
     private @Nullable Loop loop;
-    private CompletableFuture<Void> sweep = CompletableFuture.completedFuture(null); // confined to the timer
 
     public RepairFeature(FeatureContext node, Supplier<DataDirectory> directory) {
         this.node = node;
@@ -67,8 +63,8 @@ public final class RepairFeature implements Feature {
                 .peer(
                         RepairServiceGrpc.getDescribeHolesMethod(),
                         request -> CompletableFuture.supplyAsync(() -> started.describe(request), node.calls())));
-        ReplacedLogs replaced = new ReplacedLogs(resources, () -> node.disk().refusal() != null);
-        node.every("deleting replaced logs", SWEEP_INTERVAL, () -> sweep(replaced));
+        // Only a node with a lease knows that its metadata is up to date.
+        started.sweep(new ReplacedLogs(resources, () -> node.disk().refusal() != null, node::hasLease, SWEEP_INTERVAL));
     }
 
     /** A donor's log may itself be damaged or closed, which the caller expects. */
@@ -78,19 +74,6 @@ public final class RepairFeature implements Feature {
                         ? new BrokerException(
                                 ErrorReason.ERROR_REASON_KAFKA_STORAGE_ERROR, String.valueOf(known.getMessage()))
                         : failure));
-    }
-
-    /** Only a node with a lease knows that its metadata is up to date. */
-    private void sweep(ReplacedLogs replaced) {
-        if (sweep.isDone() && directory.get().failure().isEmpty()) {
-            sweep = node.hasLease()
-                    .thenCompose(hasLease -> hasLease ? replaced.sweep() : CompletableFuture.completedFuture(null))
-                    .whenComplete((none, failure) -> {
-                        if (failure != null) {
-                            LOG.warn("could not delete the replaced logs, retrying: {}", failure.getMessage());
-                        }
-                    });
-        }
     }
 
     /** Returns the repair of the started feature. */

@@ -1,14 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.node;
 
+import io.varve.loop.Loop;
 import io.varve.metadata.DiskSpace;
+import io.varve.metadata.runtime.TaskWatch;
 import io.varve.node.config.DiskConfig;
 import io.varve.node.health.NodeHealth;
+import io.varve.node.upkeep.CompactionDisk;
 import io.varve.node.upkeep.DiskWatch;
-import io.varve.node.upkeep.FirstSegments;
+import io.varve.node.upkeep.Erasure;
+import io.varve.node.upkeep.Job;
+import io.varve.node.upkeep.Maintenance;
+import io.varve.replication.BackgroundPace;
+import io.varve.storage.DataDirectory;
 import io.varve.storage.PartitionLog;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Executor;
 
 /** The watermarks of a simulated process. They apply only in runs with {@link SmallDisks}; in others, a full disk fails the writes. */
 final class NodeDisk {
@@ -18,9 +26,18 @@ final class NodeDisk {
     private final NodeLoop loop;
     private final NodeReplicas replicas;
     private final DiskWatch watch;
-    private final FirstSegments firstSegments;
+    private final DataDirectory directory;
+    private final Loop.Factory loops;
+    private final Executor disk;
+    private boolean hasJobs;
 
-    NodeDisk(SimHost host, NodeLoop loop, NodeReplicas replicas) {
+    NodeDisk(
+            SimHost host,
+            NodeLoop loop,
+            NodeReplicas replicas,
+            DataDirectory directory,
+            Loop.Factory loops,
+            Executor disk) {
         this.host = host;
         this.loop = loop;
         this.replicas = replicas;
@@ -30,7 +47,9 @@ final class NodeDisk {
                 SimHost.DATA,
                 new NodeHealth(),
                 shortage -> replicas.loops().diskFull(shortage.orElse(null)));
-        this.firstSegments = new FirstSegments(watch);
+        this.directory = directory;
+        this.loops = loops;
+        this.disk = disk;
     }
 
     /** Measures a disk of this capacity. Only the logs count, because the journal and the ballast would dwarf them. */
@@ -41,10 +60,19 @@ final class NodeDisk {
             long usedBytes = logs.stream().mapToLong(PartitionLog::sizeBytes).sum();
             watch.update(
                     Math.min(Math.max(0, capacityBytes - usedBytes), host.disk().freeBytes(SimHost.DATA)));
-            if (space() == DiskSpace.FULL) {
-                firstSegments.shrink(logs);
+            if (!hasJobs) {
+                startJobs();
             }
         });
+    }
+
+    private void startJobs() {
+        hasJobs = true;
+        directory.limitRewrites(new CompactionDisk(watch, () -> {}));
+        var jobs = new Maintenance(
+                loops.open("maintenance", () -> {}), disk, 1, new BackgroundPace(() -> 0), TaskWatch.NONE);
+        jobs.watch(() -> watch.now().state());
+        jobs.add(Erasure.forSpace(directory, Duration.ofMillis(200)), Job.Kind.SHRINKING, null, Duration.ZERO);
     }
 
     DiskSpace space() {

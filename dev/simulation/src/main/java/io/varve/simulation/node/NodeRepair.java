@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * events.
  */
 final class NodeRepair implements PeerCalls {
-    private static final long SWEEP_NANOS = 1_000_000_000L;
+    private static final Duration SWEEP = Duration.ofSeconds(1);
     private static final int ONE_IN_CRASH = 8;
     private static final int PATCH_OPERATIONS_MAX = 12;
 
@@ -44,7 +44,6 @@ final class NodeRepair implements PeerCalls {
     private final RepairNode resources;
     private @Nullable HoleRepair repair;
     private boolean scrubs;
-    private CompletableFuture<Void> sweep = CompletableFuture.completedFuture(null);
 
     NodeRepair(
             SimHost host,
@@ -67,21 +66,24 @@ final class NodeRepair implements PeerCalls {
         if (!scrubs) {
             scrubs = true;
             node.every(NodeScrub.STEP_NANOS, "scrub", new NodeScrub(resources.directory())::step);
-            node.every(SWEEP_NANOS, "delete replaced logs", this::sweep);
-        }
-    }
-
-    private void sweep() {
-        if (sweep.isDone() && node.brokerEpoch() > 0 && node.image().index() >= node.brokerEpoch()) {
-            sweep = new ReplacedLogs(resources, () -> node.diskSpace() == DiskSpace.FULL).sweep();
+            repair().sweep(new ReplacedLogs(
+                    resources,
+                    () -> node.diskSpace() == DiskSpace.FULL,
+                    () -> CompletableFuture.completedFuture(
+                            node.brokerEpoch() > 0 && node.image().index() >= node.brokerEpoch()),
+                    SWEEP));
         }
     }
 
     void check(LogId id) {
+        repair().check(id);
+    }
+
+    private HoleRepair repair() {
         if (repair == null) {
             repair = new HoleRepair(resources, loops.open("repair", () -> {}, failure -> {}));
         }
-        repair.check(id);
+        return repair;
     }
 
     static boolean serves(Message request) {

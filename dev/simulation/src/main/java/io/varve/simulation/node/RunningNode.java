@@ -143,7 +143,7 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
                         this::applied),
                 host);
         this.repair = new NodeRepair(host, world, this, directory, this::openLoop, this::afterRead);
-        this.disk = new NodeDisk(host, loop, replicas);
+        this.disk = new NodeDisk(host, loop, replicas, directory, this::openLoop, this::afterRead);
         this.broker = new BrokerSession(
                 this::openLoop,
                 control.voters(),
