@@ -54,7 +54,7 @@ class DamageTest extends LogFixture {
         Directories.deleteBallast(files); // copied thousands of times below
         assertThat(files.list(FOLDER).stream().filter(name -> name.endsWith(".log")))
                 .hasSize(3);
-        Logger root = (Logger) LoggerFactory.getLogger("io.varve.storage.segment.LogRecovery");
+        Logger root = (Logger) LoggerFactory.getLogger("io.varve.storage.segment.recovery.LogRecovery");
         root.setLevel(Level.INFO);
         logged.start();
         root.addAppender(logged);
@@ -62,7 +62,7 @@ class DamageTest extends LogFixture {
 
     @AfterEach
     void stopLogging() {
-        ((Logger) LoggerFactory.getLogger("io.varve.storage.segment.LogRecovery")).detachAppender(logged);
+        ((Logger) LoggerFactory.getLogger("io.varve.storage.segment.recovery.LogRecovery")).detachAppender(logged);
     }
 
     private static PartitionLog open(SimFs copy) throws LogException {

@@ -4,7 +4,7 @@ package io.varve.node.debug;
 import io.varve.record.BatchHeader;
 import io.varve.storage.directory.LogCopy;
 import io.varve.storage.file.RealFiles;
-import io.varve.storage.segment.SegmentSalvage;
+import io.varve.storage.segment.repair.SegmentSalvage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -9,7 +9,7 @@ import io.varve.storage.StorageCheck.Finding;
 import io.varve.storage.StorageCheck.Severity;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.segment.Checkpoint;
-import io.varve.storage.segment.LogCheck;
+import io.varve.storage.segment.repair.LogCheck;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;

@@ -11,7 +11,7 @@ import io.varve.storage.file.StoreFile;
 import io.varve.storage.journal.JournalDump;
 import io.varve.storage.journal.JournaledBatch;
 import io.varve.storage.segment.Checkpoint;
-import io.varve.storage.segment.SegmentSalvage;
+import io.varve.storage.segment.repair.SegmentSalvage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

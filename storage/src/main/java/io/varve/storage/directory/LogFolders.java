@@ -7,7 +7,7 @@ import io.varve.storage.LogException.Kind;
 import io.varve.storage.LogId;
 import io.varve.storage.file.FileStore;
 import io.varve.storage.file.TolerantFile;
-import io.varve.storage.segment.SetAsideLog;
+import io.varve.storage.segment.repair.SetAsideLog;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;

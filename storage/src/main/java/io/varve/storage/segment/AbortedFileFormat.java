@@ -28,7 +28,7 @@ import java.util.zip.CRC32C;
  * blocks              128 ranges each, the last one fewer: producer id, first offset and marker offset, each int64
  * </pre>
  */
-final class AbortedFileFormat {
+public final class AbortedFileFormat {
     private static final long MAGIC = 0x5652_5641_4252_5431L;
     private static final int START_OFFSET_AT = Long.BYTES;
     private static final int END_OFFSET_AT = START_OFFSET_AT + Long.BYTES;
@@ -111,7 +111,7 @@ final class AbortedFileFormat {
         return found;
     }
 
-    static boolean isIntact(FileStore files, Path path, long endOffset) throws IOException {
+    public static boolean isIntact(FileStore files, Path path, long endOffset) throws IOException {
         try {
             read(files, path, endOffset, endOffset, Long.MIN_VALUE, Long.MAX_VALUE);
             return true;

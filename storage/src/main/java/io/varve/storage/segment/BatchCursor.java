@@ -12,9 +12,9 @@ import java.util.List;
  *
  * <p><i>Confined to one thread.</i>
  */
-final class BatchCursor {
+public final class BatchCursor {
     /** Receives the batches in offset order. */
-    interface Visitor {
+    public interface Visitor {
         /** Returns false to stop. The cursor then stays before this batch. */
         boolean visit(ByteBuffer batch, int at) throws IOException;
     }
@@ -27,14 +27,15 @@ final class BatchCursor {
     private boolean stopped;
 
     /** Starts at the first batch of the first segment. */
-    BatchCursor(LogState state, List<Segment> segments) {
+    public BatchCursor(LogState state, List<Segment> segments) {
         this.state = state;
         this.segments = segments;
         offset = segments.get(0).baseOffset();
     }
 
     /** Returns a cursor at the batch that contains {@code from}, which must be in one of the segments. */
-    static BatchCursor from(LogState state, List<Segment> segments, long from, BatchFinder finder) throws IOException {
+    public static BatchCursor from(LogState state, List<Segment> segments, long from, BatchFinder finder)
+            throws IOException {
         BatchCursor cursor = new BatchCursor(state, segments);
         while (segments.get(cursor.index).endOffset() <= from) {
             cursor.index++;
@@ -51,12 +52,12 @@ final class BatchCursor {
         return cursor;
     }
 
-    boolean isAtEnd() {
+    public boolean isAtEnd() {
         return stopped || index == segments.size();
     }
 
     /** Continues until at least {@code maxBytes} were read or the end is reached, and returns the number of bytes read. */
-    long advance(long maxBytes, Visitor visitor) throws IOException {
+    public long advance(long maxBytes, Visitor visitor) throws IOException {
         int maxBatchBytes = state.settings().maxBatchBytes();
         long read = 0;
         while (read < maxBytes && !isAtEnd()) {

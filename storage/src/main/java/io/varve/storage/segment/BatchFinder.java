@@ -5,6 +5,8 @@ import io.varve.storage.Damage;
 import io.varve.storage.LogException;
 import io.varve.storage.LogException.Kind;
 import io.varve.storage.file.StoreFile;
+import io.varve.storage.segment.repair.DamageVerifier;
+import io.varve.storage.segment.repair.Gap;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -18,7 +20,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p><i>Thread-safe.</i>
  */
-final class BatchFinder {
+public final class BatchFinder {
     private static final Logger LOG = LoggerFactory.getLogger(BatchFinder.class);
     /** The number of cached positions at which sequential readers will continue. */
     private static final int CACHED_POSITIONS = 16;
@@ -72,7 +74,7 @@ final class BatchFinder {
     }
 
     /** Returns a walk that has loaded the header of the batch that contains {@code offset}, which must be in the segment. */
-    HeaderWalk find(Segment segment, StoreFile file, long offset) throws IOException {
+    public HeaderWalk find(Segment segment, StoreFile file, long offset) throws IOException {
         if (offset < segment.baseOffset()) { // The segment has just been replaced with a copy of its end (H15).
             throw new LogException(
                     Kind.OUT_OF_RANGE, segment.path() + ": offset " + offset + " was deleted during the read");
@@ -115,7 +117,7 @@ final class BatchFinder {
         return walk(file, segment.sizeBytes(), from, offset);
     }
 
-    static HeaderWalk walk(StoreFile file, long sizeBytes, IndexEntry from, long offset) throws IOException {
+    public static HeaderWalk walk(StoreFile file, long sizeBytes, IndexEntry from, long offset) throws IOException {
         HeaderWalk walk = new HeaderWalk(file, from.position(), sizeBytes, from.offset());
         while (walk.next() && walk.nextOffset() <= offset) {
             walk.step();
@@ -152,7 +154,7 @@ final class BatchFinder {
      * Replaces the format 1 index of a sealed segment, whose timestamps may be too low. Does nothing for any other segment. The index of a damaged segment
      * is kept for offsets, because only it can find the batches after the damage.
      */
-    void verifyTimes(Segment segment, StoreFile file) throws IOException {
+    public void verifyTimes(Segment segment, StoreFile file) throws IOException {
         if (segment.knowsNewestTimestamp() || !state.segments().sealed().contains(segment)) {
             return;
         }
@@ -179,12 +181,12 @@ final class BatchFinder {
      * Rebuilds the index of a sealed segment. The index of the active segment is discarded instead, and grows again with new batches. Only
      * one thread rebuilds an index; meanwhile, other readers walk from the segment's start.
      */
-    void rebuild(Segment segment, StoreFile file) {
+    public void rebuild(Segment segment, StoreFile file) {
         rebuild(segment, file, segment.index().hasVerifiedTimes());
     }
 
     /** Rebuilds the index, unless a header is invalid: only the old entries can then find the batches after it (H1). */
-    boolean rebuildIfWalkable(Segment segment, StoreFile file) throws IOException {
+    public boolean rebuildIfWalkable(Segment segment, StoreFile file) throws IOException {
         if (!state.holes.in(segment).isEmpty()) {
             return false;
         }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Confined to one thread.</i>
  */
-final class BatchScan implements AutoCloseable {
+public final class BatchScan implements AutoCloseable {
     private static final int BUFFER_BYTES = 1 << 20;
 
     private final StoreFile file;
@@ -30,7 +30,7 @@ final class BatchScan implements AutoCloseable {
     private int sizeBytes;
     private @Nullable String problem;
 
-    BatchScan(StoreFile file, long position, long limit, long offset, int maxBatchBytes, EpochChain chain) {
+    public BatchScan(StoreFile file, long position, long limit, long offset, int maxBatchBytes, EpochChain chain) {
         this.file = file;
         this.position = position;
         this.limit = limit;
@@ -45,12 +45,12 @@ final class BatchScan implements AutoCloseable {
     }
 
     /** Reads no more than the current batch beyond this position, for a caller that will stop there. */
-    void limitReadAhead(long endPosition) {
+    public void limitReadAhead(long endPosition) {
         readAheadEnd = endPosition;
     }
 
     /** Loads and verifies the next batch. Returns false at the limit and at the first invalid batch. */
-    boolean next() throws IOException {
+    public boolean next() throws IOException {
         if (position >= limit || problem != null) {
             return false;
         }
@@ -95,35 +95,35 @@ final class BatchScan implements AutoCloseable {
     }
 
     /** Advances past the loaded batch. */
-    void step() {
+    public void step() {
         offset = BatchHeader.nextOffset(buffer, at());
         position += sizeBytes;
     }
 
-    ByteBuffer batch() {
+    public ByteBuffer batch() {
         return buffer;
     }
 
-    int at() {
+    public int at() {
         return (int) (position - bufferPosition);
     }
 
-    long position() {
+    public long position() {
         return position;
     }
 
-    long offset() {
+    public long offset() {
         return offset;
     }
 
     /** Returns why {@link #next} stopped before the limit, or null if it did not. */
     @Nullable
-    String problem() {
+    public String problem() {
         return problem;
     }
 
     /** Returns whether the rest of the file is all zeros, which is space that was allocated but never written. */
-    boolean onlyZerosFollow() throws IOException {
+    public boolean onlyZerosFollow() throws IOException {
         ByteBuffer block = ByteBuffer.allocate(64 * 1024);
         long at = position;
         while (at < limit) {

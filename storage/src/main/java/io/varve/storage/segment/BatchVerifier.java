@@ -7,11 +7,11 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Verifies a stored batch: its size, its CRC, its base offset (I9) and its leader epoch. Together, these checks cover every byte (I22). */
-final class BatchVerifier {
+public final class BatchVerifier {
     private BatchVerifier() {}
 
     /** Returns what is wrong with the batch at index {@code at}, or null if it is valid. */
-    static @Nullable String problem(
+    public static @Nullable String problem(
             ByteBuffer b, int at, int available, int maxBatchBytes, long expectedOffset, EpochChain chain) {
         BatchCheck check = BatchCheck.check(b, at, available, maxBatchBytes);
         if (!check.isValid()) {

@@ -8,9 +8,9 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /** An operation on a log's files that is serialized with the log's writes. */
-final class Change<T extends @Nullable Object> {
+public final class Change<T extends @Nullable Object> {
     /** An operation with a result. */
-    interface Body<T extends @Nullable Object> {
+    public interface Body<T extends @Nullable Object> {
         T run() throws IOException;
     }
 
@@ -45,7 +45,7 @@ final class Change<T extends @Nullable Object> {
     }
 
     /** Returns the result of a change that is done, or throws its failure. */
-    static <R> R resultOf(CompletableFuture<R> done) throws IOException {
+    public static <R> R resultOf(CompletableFuture<R> done) throws IOException {
         try {
             return done.join();
         } catch (CompletionException e) {

@@ -23,7 +23,7 @@ public record Checkpoint(long highWatermark, long recoveryPoint, long logStartOf
         return new Checkpoint(toOffset, RESET_IN_PROGRESS, toOffset);
     }
 
-    boolean isReset() {
+    public boolean isReset() {
         return recoveryPoint < 0;
     }
 }

@@ -11,6 +11,7 @@ import io.varve.storage.LogException.Kind;
 import io.varve.storage.LogSettings;
 import io.varve.storage.ReadCache;
 import io.varve.storage.file.StoreFile;
+import io.varve.storage.segment.repair.DamageVerifier;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -21,7 +22,7 @@ import java.util.List;
  *
  * <p><i>Thread-safe.</i>
  */
-final class ColdReads {
+public final class ColdReads {
     private static final int ATTEMPTS = 3;
     /** A read proceeds in steps of at least this size. */
     private static final int STEP_BYTES = 128 << 10;
@@ -37,20 +38,20 @@ final class ColdReads {
         finder = new BatchFinder(state, verifier);
     }
 
-    DamageVerifier verifier() {
+    public DamageVerifier verifier() {
         return verifier;
     }
 
-    BatchFinder finder() {
+    public BatchFinder finder() {
         return finder;
     }
 
     /** A read of one segment. It receives the requested segment, or the one that has replaced it through compaction. */
-    interface SegmentRead<T> {
+    public interface SegmentRead<T> {
         T read(Segment segment, StoreFile file) throws IOException;
     }
 
-    ByteBuf read(long offset, int maxBytes, long endOffsetExclusive, ByteBufAllocator allocator, ReadCache cache)
+    public ByteBuf read(long offset, int maxBytes, long endOffsetExclusive, ByteBufAllocator allocator, ReadCache cache)
             throws LogException {
         for (int attempt = 1; ; attempt++) {
             int truncationStamp = state.offsets.truncationStamp();
@@ -209,7 +210,7 @@ final class ColdReads {
     }
 
     /** Returns the walk's current batch, whole and verified, at index 0. It must be as small as a marker. */
-    ByteBuffer checkedMarker(Segment segment, HeaderWalk walk) throws IOException {
+    public ByteBuffer checkedMarker(Segment segment, HeaderWalk walk) throws IOException {
         ByteBuffer batch = walk.smallBatch();
         String problem =
                 BatchVerifier.problem(batch, 0, batch.limit(), Integer.MAX_VALUE, walk.offset(), state.chain());
@@ -224,7 +225,7 @@ final class ColdReads {
     }
 
     /** Reads like {@link #withSegment}, but closes the file afterwards unless another reader has used it recently. */
-    <T> T withSegmentTransient(Segment segment, SegmentRead<T> reading) throws LogException {
+    public <T> T withSegmentTransient(Segment segment, SegmentRead<T> reading) throws LogException {
         return withSegment(segment, false, reading);
     }
 
@@ -268,7 +269,7 @@ final class ColdReads {
         return bytes;
     }
 
-    Segment segmentOf(long offset) throws LogException {
+    public Segment segmentOf(long offset) throws LogException {
         Segments segments = state.segments();
         int index = segments.floorIndex(offset);
         if (index < 0) {

@@ -16,15 +16,15 @@ import org.slf4j.LoggerFactory;
  * The marker file which records that durable data of a log is corrupt (P34). It preserves damage that a read or the scrub found across a
  * restart. It is in the log's directory, so it is moved and deleted with the log.
  */
-final class DamageMark {
-    static final String NAME = "damaged";
+public final class DamageMark {
+    public static final String NAME = "damaged";
     private static final Logger LOG = LoggerFactory.getLogger(DamageMark.class);
     private static final long MAGIC = 0x5652_5644_4d47_4431L; // VRVDMGD1
 
     private DamageMark() {}
 
     /** Returns the recorded damage, if any. A marker that cannot be read still marks the log as damaged. */
-    static Optional<Damage> read(FileStore files, Path log) throws IOException {
+    public static Optional<Damage> read(FileStore files, Path log) throws IOException {
         Path path = log.resolve(NAME);
         if (!files.exists(path)) {
             return Optional.empty();
@@ -37,7 +37,7 @@ final class DamageMark {
     }
 
     /** Writes the marker if possible. Without it, a second fault such as a lost checkpoint file could hide the damage from the next start. */
-    static void tryWrite(LogState state, Damage damage) {
+    public static void tryWrite(LogState state, Damage damage) {
         try {
             write(state.home.files(), state.directory, damage);
         } catch (IOException e) {

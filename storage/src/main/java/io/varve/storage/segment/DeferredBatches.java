@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Thread-safe</i> for readers. Only the log's I/O task calls the other methods.
  */
-final class DeferredBatches {
+public final class DeferredBatches {
     /** Larger writes are no cheaper per byte. */
     private static final int MAX_BYTES = 512 << 10;
 
@@ -93,7 +93,7 @@ final class DeferredBatches {
     }
 
     /** Returns a read-only view of {@code file} that includes the batches. */
-    StoreFile appendedTo(StoreFile file) {
+    public StoreFile appendedTo(StoreFile file) {
         return new View(file);
     }
 

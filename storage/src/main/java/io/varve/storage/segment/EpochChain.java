@@ -26,7 +26,7 @@ public final class EpochChain {
         return entries;
     }
 
-    int lastEpoch() {
+    public int lastEpoch() {
         return entries.isEmpty() ? NO_EPOCH : entries.get(entries.size() - 1).leaderEpoch();
     }
 
@@ -59,7 +59,7 @@ public final class EpochChain {
     }
 
     /** Returns whether all offsets in [{@code baseOffset}, {@code endOffset}) belong to {@code leaderEpoch}. */
-    boolean matches(long baseOffset, long endOffset, int leaderEpoch) {
+    public boolean matches(long baseOffset, long endOffset, int leaderEpoch) {
         return epochAt(baseOffset) == leaderEpoch && epochAt(endOffset - 1) == leaderEpoch;
     }
 

@@ -7,14 +7,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /** A flush failed. Whatever the cause, the contents of the disk are now unknown, and a successful retry would prove nothing (P36). */
-final class FlushFailedException extends IOException {
+public final class FlushFailedException extends IOException {
     private static final long serialVersionUID = 1L;
 
     private FlushFailedException(IOException cause) {
         super(cause.getMessage(), cause);
     }
 
-    static void force(StoreFile file) throws FlushFailedException {
+    public static void force(StoreFile file) throws FlushFailedException {
         try {
             file.force();
         } catch (IOException e) {
@@ -22,7 +22,7 @@ final class FlushFailedException extends IOException {
         }
     }
 
-    static void forceDirectory(FileStore files, Path directory) throws FlushFailedException {
+    public static void forceDirectory(FileStore files, Path directory) throws FlushFailedException {
         try {
             files.forceDirectory(directory);
         } catch (IOException e) {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Confined to one thread.</i>
  */
-final class HeaderWalk {
+public final class HeaderWalk {
     /** One read covers several headers if batches are small, and wastes little if they are large. */
     private static final int BLOCK_BYTES = 8 * 1024;
 
@@ -33,7 +33,7 @@ final class HeaderWalk {
     private @Nullable String problem;
 
     /** Starts at the batch at {@code position}, whose base offset must be {@code offset}. */
-    HeaderWalk(StoreFile file, long position, long limit, long offset) {
+    public HeaderWalk(StoreFile file, long position, long limit, long offset) {
         this.file = file;
         this.position = position;
         this.limit = limit;
@@ -42,7 +42,7 @@ final class HeaderWalk {
     }
 
     /** Loads the next header. Returns false at the limit and at an invalid header. */
-    boolean next() throws IOException {
+    public boolean next() throws IOException {
         if (position >= limit || problem != null) {
             return false;
         }
@@ -82,32 +82,32 @@ final class HeaderWalk {
     }
 
     /** Advances past the batch whose header is loaded. */
-    void step() {
+    public void step() {
         previousPosition = position;
         previousOffset = offset;
         offset = BatchHeader.nextOffset(block, at());
         position += sizeBytes;
     }
 
-    ByteBuffer header() {
+    public ByteBuffer header() {
         return block;
     }
 
-    int at() {
+    public int at() {
         return (int) (position - blockPosition);
     }
 
     /** Returns the file position of the current batch. */
-    long position() {
+    public long position() {
         return position;
     }
 
     /** Returns the base offset of the current batch. */
-    long offset() {
+    public long offset() {
         return offset;
     }
 
-    long nextOffset() {
+    public long nextOffset() {
         return BatchHeader.nextOffset(block, at());
     }
 
@@ -139,22 +139,22 @@ final class HeaderWalk {
         return block.slice(at(), Math.min(sizeBytes, block.limit() - at()));
     }
 
-    int leaderEpoch() {
+    public int leaderEpoch() {
         return BatchHeader.partitionLeaderEpoch(block, at());
     }
 
     /** Returns the file position of the previous batch, or -1 before the first {@link #step}. */
-    long previousPosition() {
+    public long previousPosition() {
         return previousPosition;
     }
 
-    long previousOffset() {
+    public long previousOffset() {
         return previousOffset;
     }
 
     /** Returns why {@link #next} stopped before the limit, or null if it did not. */
     @Nullable
-    String problem() {
+    public String problem() {
         return problem;
     }
 }

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p><i>Confined to one thread.</i>
  */
-final class IndexBuilder {
+public final class IndexBuilder {
     private static final Logger LOG = LoggerFactory.getLogger(IndexBuilder.class);
     private static final int DAMAGED_ENTRIES_MAX = 16;
 
@@ -22,7 +22,7 @@ final class IndexBuilder {
     private long lastEntryPosition;
     private long newestTimestamp = SegmentIndex.NO_TIMESTAMP;
 
-    IndexBuilder(Segment segment, int intervalBytes) {
+    public IndexBuilder(Segment segment, int intervalBytes) {
         this.segment = segment;
         this.intervalBytes = intervalBytes;
     }
@@ -35,16 +35,16 @@ final class IndexBuilder {
         return builder;
     }
 
-    long newestTimestamp() {
+    public long newestTimestamp() {
         return newestTimestamp;
     }
 
-    void addBatch(long offset, long position, ByteBuffer batch, int at) {
+    public void addBatch(long offset, long position, ByteBuffer batch, int at) {
         addBatch(offset, position, BatchTimes.newestOfStored(batch, at));
     }
 
     /** Takes the next batch. If the disk is full, index entries are lost, but the log does not fail. */
-    void addBatch(long offset, long position, long maxTimestamp) {
+    public void addBatch(long offset, long position, long maxTimestamp) {
         if (position > lastEntryPosition && position - lastEntryPosition >= intervalBytes) {
             lastEntryPosition = position;
             try {
@@ -57,7 +57,7 @@ final class IndexBuilder {
     }
 
     /** Rebuilds the index of the whole segment. The returned walk shows where it stopped. */
-    HeaderWalk walkAll(StoreFile file, long sizeBytes) throws IOException {
+    public HeaderWalk walkAll(StoreFile file, long sizeBytes) throws IOException {
         segment.index().reset();
         HeaderWalk walk = new HeaderWalk(file, 0, sizeBytes, segment.baseOffset());
         indexUntil(walk, Long.MAX_VALUE);
@@ -65,7 +65,7 @@ final class IndexBuilder {
     }
 
     /** Walks to {@code offset} from the last valid index entry, and adds the missing entries on the way. */
-    HeaderWalk walkTo(StoreFile file, long sizeBytes, long offset) throws IOException {
+    public HeaderWalk walkTo(StoreFile file, long sizeBytes, long offset) throws IOException {
         IndexEntry start = segment.index().recoverPrefix(offset, sizeBytes);
         HeaderWalk walk = new HeaderWalk(file, start.position(), sizeBytes, start.offset());
         // H1: a damaged header must not cost the entries before it, which are the bounds of holes.

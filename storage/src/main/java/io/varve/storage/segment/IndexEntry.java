@@ -6,4 +6,4 @@ package io.varve.storage.segment;
  *
  * <p><i>Immutable.</i>
  */
-record IndexEntry(long offset, int position, long newestBefore) {}
+public record IndexEntry(long offset, int position, long newestBefore) {}

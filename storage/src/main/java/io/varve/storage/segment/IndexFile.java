@@ -21,10 +21,10 @@ import java.util.zip.CRC32C;
  *
  * <p><i>Immutable</i>; a single writer appends to the file.
  */
-final class IndexFile {
-    static final int VALUE_AT = Long.BYTES;
+public final class IndexFile {
+    public static final int VALUE_AT = Long.BYTES;
     static final int CRC_AT = VALUE_AT + Integer.BYTES;
-    static final int ENTRY_BYTES = CRC_AT + Integer.BYTES;
+    public static final int ENTRY_BYTES = CRC_AT + Integer.BYTES;
     private static final int BLOCK_ENTRIES = 256;
 
     private final FileStore files;
@@ -33,7 +33,7 @@ final class IndexFile {
     private final long baseOffset;
     private final byte[] baseOffsetBytes;
 
-    IndexFile(FileStore files, Path directory, String suffix, long baseOffset) {
+    public IndexFile(FileStore files, Path directory, String suffix, long baseOffset) {
         this.files = files;
         this.directory = directory;
         this.suffix = suffix;
@@ -96,7 +96,7 @@ final class IndexFile {
     }
 
     /** Returns the whole file, or an empty buffer if it is missing. */
-    ByteBuffer readAll() throws IOException {
+    public ByteBuffer readAll() throws IOException {
         if (!files.exists(path())) {
             return ByteBuffer.allocate(0);
         }
@@ -165,7 +165,7 @@ final class IndexFile {
         files.delete(path());
     }
 
-    boolean isEntry(ByteBuffer bytes, int at) {
+    public boolean isEntry(ByteBuffer bytes, int at) {
         return bytes.limit() - at >= ENTRY_BYTES && crc(bytes, at) == bytes.getInt(at + CRC_AT);
     }
 

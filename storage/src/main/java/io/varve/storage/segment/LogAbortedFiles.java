@@ -17,14 +17,14 @@ import org.slf4j.LoggerFactory;
  * The {@link AbortedFiles} of a segmented log. It has no state of its own: changes take the lock of the producer snapshots, so that a reset cannot
  * remove the folder in the middle of one. <i>Thread-safe.</i>
  */
-final class LogAbortedFiles implements AbortedFiles {
+public final class LogAbortedFiles implements AbortedFiles {
     private static final Logger LOG = LoggerFactory.getLogger(LogAbortedFiles.class);
 
     private final LogState state;
     private final ProducerSnapshots producers;
     private final FileStore files;
 
-    LogAbortedFiles(LogState state, ProducerSnapshots producers) {
+    public LogAbortedFiles(LogState state, ProducerSnapshots producers) {
         this.state = state;
         this.producers = producers;
         files = state.home.files();
@@ -90,7 +90,7 @@ final class LogAbortedFiles implements AbortedFiles {
     }
 
     /** Deletes the damaged files, which are then rebuilt like missing ones. */
-    void deleteDamaged() throws IOException {
+    public void deleteDamaged() throws IOException {
         for (long endOffset : endOffsets()) {
             producers.withLock(() -> {
                 if (files.exists(path(endOffset)) && !isIntact(endOffset)) {

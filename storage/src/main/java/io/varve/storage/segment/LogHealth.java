@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Any thread may read the state. Only the log's I/O task changes it, except that a simulated crash calls {@link #close}.
  */
-final class LogHealth {
+public final class LogHealth {
     private final LogId id;
     private final LogOffsets offsets;
     private volatile @Nullable Damage damage;
@@ -31,7 +31,7 @@ final class LogHealth {
     }
 
     @Nullable
-    Damage damage() {
+    public Damage damage() {
         return damage;
     }
 
@@ -41,7 +41,7 @@ final class LogHealth {
     }
 
     /** Returns whether the log can be read: it is neither damaged nor closed. */
-    boolean isReadable() {
+    public boolean isReadable() {
         return damage == null && !closed;
     }
 
@@ -50,11 +50,11 @@ final class LogHealth {
         return failure == null && !closed;
     }
 
-    boolean isUsable() {
+    public boolean isUsable() {
         return damage == null && isRunning();
     }
 
-    void requireReadable() throws LogException {
+    public void requireReadable() throws LogException {
         Damage known = damage;
         if (known != null) {
             throw exception(known);
@@ -74,12 +74,12 @@ final class LogHealth {
         }
     }
 
-    void requireUsable() throws LogException {
+    public void requireUsable() throws LogException {
         requireReadable();
         requireRunning();
     }
 
-    LogException exception(Damage at) {
+    public LogException exception(Damage at) {
         return new LogException(Kind.DAMAGED, "log " + id + ": damaged at offset " + at.offset() + ": " + at.detail());
     }
 
@@ -90,7 +90,7 @@ final class LogHealth {
     }
 
     /** Records confirmed damage. The log stays in service until {@link #mark} is called. */
-    void found(Damage confirmed) {
+    public void found(Damage confirmed) {
         found = confirmed;
     }
 

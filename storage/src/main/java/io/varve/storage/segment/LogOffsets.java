@@ -3,6 +3,7 @@ package io.varve.storage.segment;
 
 import io.varve.storage.LogException;
 import io.varve.storage.LogException.Kind;
+import io.varve.storage.segment.recovery.LogRecovery;
 import java.util.Arrays;
 import java.util.stream.LongStream;
 
@@ -16,7 +17,7 @@ import java.util.stream.LongStream;
  * <p>The partition loop calls {@link #staged} and {@link #raiseHighWatermark}. The log's I/O task makes all other changes, and the loop
  * waits while that task truncates, resets or reopens the log.
  */
-final class LogOffsets {
+public final class LogOffsets {
     private static final long NO_RESET = -1;
     private static final long[] NO_STARTS = {};
     /** Each start to which a crash can revert the log keeps a producer snapshot. */
@@ -45,11 +46,11 @@ final class LogOffsets {
         this.home = home;
     }
 
-    long start() {
+    public long start() {
         return start;
     }
 
-    long durableStart() {
+    public long durableStart() {
         return durableStart;
     }
 
@@ -57,11 +58,11 @@ final class LogOffsets {
         return segmentFlushedEnd;
     }
 
-    long flushedEnd() {
+    public long flushedEnd() {
         return flushedEnd;
     }
 
-    long writtenEnd() {
+    public long writtenEnd() {
         return writtenEnd;
     }
 
@@ -77,7 +78,7 @@ final class LogOffsets {
      * Returns a counter that increases at the beginning and at the end of each truncation or reset, so it is odd during one. A reader that
      * finds invalid bytes retries if the counter is odd or has changed.
      */
-    int truncationStamp() {
+    public int truncationStamp() {
         return truncationStamp;
     }
 
@@ -146,7 +147,7 @@ final class LogOffsets {
         start = to;
     }
 
-    void checkpointStart() throws LogException {
+    public void checkpointStart() throws LogException {
         long checkpointed = start;
         home.checkpointChange();
         durableStart = checkpointed;

@@ -7,6 +7,10 @@ import io.varve.storage.EpochEntry;
 import io.varve.storage.LogId;
 import io.varve.storage.LogSettings;
 import io.varve.storage.file.TolerantFile;
+import io.varve.storage.segment.compaction.CompactionFile;
+import io.varve.storage.segment.recovery.LogRecovery;
+import io.varve.storage.segment.repair.KeptFiles;
+import io.varve.storage.segment.repair.LogHoles;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
@@ -18,28 +22,28 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The state that a log's loop side, I/O task and readers share. Any thread may read it; each part documents which thread may change it. */
-final class LogState {
-    final LogId id;
-    final Path directory;
-    final LogHome home;
-    final LogOffsets offsets;
-    final LogHealth health;
-    final LogHoles holes = new LogHoles(this);
-    final KeptFiles kept = new KeptFiles(this);
+public final class LogState {
+    public final LogId id;
+    public final Path directory;
+    public final LogHome home;
+    public final LogOffsets offsets;
+    public final LogHealth health;
+    public final LogHoles holes = new LogHoles(this);
+    public final KeptFiles kept = new KeptFiles(this);
 
     /** Has an offset checked for damage. It is set once, before the log is used. */
     LongConsumer suspect = offset -> {};
 
     /** It is set once, before the log is used. */
-    Supplier<Arrivals> arrivals = () -> Arrivals.NONE;
+    public Supplier<Arrivals> arrivals = () -> Arrivals.NONE;
 
     /** The progress of compaction. */
-    final CompactionFile compaction;
+    public final CompactionFile compaction;
     /** Whether a compaction pass is running. */
-    final AtomicBoolean compacting = new AtomicBoolean();
+    public final AtomicBoolean compacting = new AtomicBoolean();
 
     /** When a pass is due in order to remove markers. It is stored with the {@link LogTimers}. */
-    volatile long markersDueMillis = Long.MAX_VALUE;
+    public volatile long markersDueMillis = Long.MAX_VALUE;
 
     private int rewrites; // guarded by this
     private volatile LogSettings settings;
@@ -56,15 +60,15 @@ final class LogState {
         compaction = new CompactionFile(this);
     }
 
-    LogSettings settings() {
+    public LogSettings settings() {
         return settings;
     }
 
-    Segments segments() {
+    public Segments segments() {
         return segments;
     }
 
-    EpochChain chain() {
+    public EpochChain chain() {
         return chain;
     }
 
@@ -72,7 +76,7 @@ final class LogState {
      * Returns whether a failure concerns only this log: one of its files is missing or denies access, or its directory cannot be listed. Only an
      * operation on a name fails like this, never the flush of an open file (P36).
      */
-    boolean isFaultOfItsFiles(Throwable failure) {
+    public boolean isFaultOfItsFiles(Throwable failure) {
         if (!(failure instanceof FileSystemException e)
                 || !Path.of(String.valueOf(e.getFile())).startsWith(directory)) {
             return false;
@@ -99,7 +103,7 @@ final class LogState {
     }
 
     /** Numbers the temporary files of rewrites, of which several can be written for one segment at a time. */
-    synchronized int nextRewrite() {
+    public synchronized int nextRewrite() {
         return rewrites++ & Integer.MAX_VALUE;
     }
 
@@ -119,7 +123,7 @@ final class LogState {
      * Replaces the list of segments. Readers get the written end offset first and then look up the segment, so the I/O task must add a
      * segment before that offset rises into it, and remove a segment only after that offset has fallen below it.
      */
-    void publish(Segments next) {
+    public void publish(Segments next) {
         segments = next;
     }
 

@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p><i>Confined to the log's I/O task</i>, except for {@link #work()} and {@link #attach}.
  */
-final class LogWriter implements Runnable, Journal.FlushRequest {
+public final class LogWriter implements Runnable, Journal.FlushRequest {
     private static final Logger LOG = LoggerFactory.getLogger(LogWriter.class);
     private static final int STEPS_PER_RUN = 16;
     private static final int GROUP_CAPACITY_RETAINED = 32;
@@ -75,13 +75,13 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
         listener = next;
     }
 
-    <T> CompletableFuture<T> submit(Step step, Change.Body<T> body) {
+    public <T> CompletableFuture<T> submit(Step step, Change.Body<T> body) {
         Change<T> change = new Change<>(step, body);
         work.enqueue(change);
         return change.result();
     }
 
-    CompletableFuture<Void> submitAction(Step step, IoAction action) {
+    public CompletableFuture<Void> submitAction(Step step, IoAction action) {
         return submit(step, () -> {
                     action.run();
                     return Boolean.TRUE;
@@ -300,7 +300,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
     }
 
     /** Starts a new segment. If the disk has no room for it, this throws without failing the log. */
-    void roll() throws LogException {
+    public void roll() throws LogException {
         if (!tryRoll(false)) {
             throw new LogException(
                     Kind.DISK_FULL, "log " + state.id + ": the disk has no room for a new segment; free some space");
@@ -354,7 +354,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
      * Fails the log and takes the directory offline. The failed operation may have been a flush, so the contents of the disk are unknown
      * (P36). A fault of the log's own files only damages the log.
      */
-    LogException offline(String doing, IOException e) {
+    public LogException offline(String doing, IOException e) {
         if (state.isFaultOfItsFiles(e)) {
             return failDamaged(doing, e);
         }
@@ -373,7 +373,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
         return cause;
     }
 
-    void fail(String doing, Throwable e) {
+    public void fail(String doing, Throwable e) {
         if (state.health.failure() != null) {
             return;
         }
@@ -405,7 +405,7 @@ final class LogWriter implements Runnable, Journal.FlushRequest {
     }
 
     /** Calls the listener. An exception from it is logged, and does not stop the log. */
-    void notifyListener(Consumer<LogListener> event) {
+    public void notifyListener(Consumer<LogListener> event) {
         try {
             event.accept(listener);
         } catch (RuntimeException e) {

@@ -27,13 +27,13 @@ import org.slf4j.LoggerFactory;
  *
  * <p><i>Thread-safe.</i>
  */
-final class ProducerSnapshots {
+public final class ProducerSnapshots {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerSnapshots.class);
     private static final long MAGIC = 0x5652_5650_524f_4431L; // VRVPROD1
     /** A larger snapshot would use up the ballast that the snapshots of other logs need too. */
     private static final int BALLAST_SHARE_BYTES = 64 << 10;
 
-    static final String IRREPLACEABLE = "the batches needed to rebuild it have been deleted";
+    public static final String IRREPLACEABLE = "the batches needed to rebuild it have been deleted";
 
     private final LogState state;
     private final FileStore files;
@@ -68,7 +68,7 @@ final class ProducerSnapshots {
     }
 
     /** Returns the damage of the snapshot at the log start offset, or empty if that snapshot is intact or does not exist. */
-    synchronized Optional<Damage> damageAtStart() throws IOException {
+    public synchronized Optional<Damage> damageAtStart() throws IOException {
         List<Long> ends = ends();
         long start = state.offsets.start();
         int atStart = newest(ends, start);
@@ -222,7 +222,7 @@ final class ProducerSnapshots {
      * Deletes the damaged snapshots, which would otherwise cause repeated warnings. The one at the log start offset is kept, because its
      * loss would otherwise go undetected.
      */
-    synchronized void deleteDamaged() throws IOException {
+    public synchronized void deleteDamaged() throws IOException {
         Optional<Damage> atStart = damageAtStart();
         long keptUpTo = atStart.map(Damage::offset).orElse(-1L);
         for (long end : ends()) {
@@ -237,14 +237,14 @@ final class ProducerSnapshots {
         }
     }
 
-    synchronized void deleteDamagedAtStart() throws IOException {
+    public synchronized void deleteDamagedAtStart() throws IOException {
         if (state.health.isReadable() && damageAtStart().isPresent()) {
             List<Long> ends = ends();
             delete(ends.get(newest(ends, state.offsets.start())));
         }
     }
 
-    static boolean isIntact(FileStore files, Path path) throws IOException {
+    public static boolean isIntact(FileStore files, Path path) throws IOException {
         return SmallFile.readTolerantly(files, path, MAGIC).isPresent();
     }
 

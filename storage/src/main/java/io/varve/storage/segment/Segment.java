@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Thread-safe</i>, with a single writer.
  */
-final class Segment {
+public final class Segment {
     private final FileStore files;
     private final Path directory;
     private final long baseOffset;
@@ -40,12 +40,12 @@ final class Segment {
     private boolean usedRecently; // guarded by this
     private boolean deleted; // guarded by this
 
-    Segment(FileStore files, Path directory, long baseOffset) {
+    public Segment(FileStore files, Path directory, long baseOffset) {
         this(files, directory, baseOffset, null);
     }
 
     /** Creates a segment whose file has the temporary name {@code path}, unless that is null. */
-    Segment(FileStore files, Path directory, long baseOffset, @Nullable Path path) {
+    public Segment(FileStore files, Path directory, long baseOffset, @Nullable Path path) {
         this.files = files;
         this.directory = directory;
         explicitPath = path;
@@ -54,20 +54,20 @@ final class Segment {
         index = new SegmentIndex(files, directory, baseOffset);
     }
 
-    long baseOffset() {
+    public long baseOffset() {
         return baseOffset;
     }
 
-    long endOffset() {
+    public long endOffset() {
         return endOffset;
     }
 
-    long sizeBytes() {
+    public long sizeBytes() {
         return sizeBytes;
     }
 
     /** Returns the highest timestamp of all batches, or {@link SegmentIndex#NO_TIMESTAMP} if none has one. */
-    long newestTimestamp() {
+    public long newestTimestamp() {
         return newestTimestamp;
     }
 
@@ -75,11 +75,11 @@ final class Segment {
      * Returns an upper bound of the records' timestamps. It is {@link Long#MAX_VALUE} until the timestamps that an earlier release indexed
      * are verified.
      */
-    long timestampBound() {
+    public long timestampBound() {
         return knowsNewestTimestamp() ? newestTimestamp : Long.MAX_VALUE;
     }
 
-    boolean knowsNewestTimestamp() {
+    public boolean knowsNewestTimestamp() {
         return damagedAndWalked || index.hasVerifiedTimes();
     }
 
@@ -93,22 +93,22 @@ final class Segment {
         newestTimestamp = Math.max(newestTimestamp, timestamp);
     }
 
-    DeferredBatches deferred() {
+    public DeferredBatches deferred() {
         return deferred;
     }
 
-    SegmentIndex index() {
+    public SegmentIndex index() {
         return index;
     }
 
     /** Computes the path on demand, to save heap: a node has thousands of idle segments. */
-    Path path() {
+    public Path path() {
         Path other = explicitPath;
         return other != null ? other : directory.resolve(SegmentNames.of(baseOffset, SegmentNames.LOG));
     }
 
     /** Makes written batches visible to readers. The size is set last, so a reader that sees it also sees the other fields. */
-    void publish(long newEndOffset, long newSizeBytes, long newNewestTimestamp) {
+    public void publish(long newEndOffset, long newSizeBytes, long newNewestTimestamp) {
         endOffset = newEndOffset;
         newestTimestamp = newNewestTimestamp;
         sizeBytes = newSizeBytes;
@@ -123,7 +123,7 @@ final class Segment {
      * Like {@link #acquire()}, but does not keep the file open afterwards. Background tasks that visit every log use it to save file
      * descriptors.
      */
-    StoreFile acquireTransient() throws IOException {
+    public StoreFile acquireTransient() throws IOException {
         return acquire(false);
     }
 
@@ -141,7 +141,7 @@ final class Segment {
         return open;
     }
 
-    synchronized void release() throws IOException {
+    public synchronized void release() throws IOException {
         readers--;
         if (readers == 0 && (deleted || !usedRecently)) {
             close();
@@ -149,34 +149,34 @@ final class Segment {
     }
 
     /** Returns how often a patch has overwritten bytes of the file. */
-    synchronized int revision() {
+    public synchronized int revision() {
         return revision;
     }
 
-    synchronized void overwritten() {
+    public synchronized void overwritten() {
         revision++;
     }
 
     /** Returns the segment that has replaced this one, or null. */
     @Nullable
-    Segment successor() {
+    public Segment successor() {
         return successor;
     }
 
     /** Redirects new readers to {@code next}. Reads in progress continue on the old file. */
-    void replacedBy(Segment next) throws IOException {
+    public void replacedBy(Segment next) throws IOException {
         successor = next;
         retire();
     }
 
     /** Renames the file. Reads in progress are not affected. */
-    synchronized void rename(Path to) throws IOException {
+    public synchronized void rename(Path to) throws IOException {
         files.rename(path(), to);
         explicitPath = to;
     }
 
     /** Closes the readers' file handle as soon as no reader has it. */
-    synchronized void closeIfUnused() throws IOException {
+    public synchronized void closeIfUnused() throws IOException {
         usedRecently = false;
         closeIfIdle();
     }
@@ -190,7 +190,7 @@ final class Segment {
     }
 
     /** Refuses new readers and deletes the files. The disk space is freed when the last reader releases the file. */
-    void delete() throws IOException {
+    public void delete() throws IOException {
         retire();
         index.delete();
         files.delete(path());

@@ -23,10 +23,10 @@ import java.util.List;
  *
  * <p><i>Thread-safe</i> for lookups, with a single writer.
  */
-final class SegmentIndex {
+public final class SegmentIndex {
     private static final int PENDING = 64;
     /** Stands for a missing timestamp. */
-    static final long NO_TIMESTAMP = -1;
+    public static final long NO_TIMESTAMP = -1;
 
     private final FileStore files;
     private final Path directory;
@@ -74,7 +74,7 @@ final class SegmentIndex {
     }
 
     /** Appends the final entry of a sealed segment, and writes the buffered entries. */
-    void seal(long endOffset, int sizeBytes, long newestTimestamp) throws IOException {
+    public void seal(long endOffset, int sizeBytes, long newestTimestamp) throws IOException {
         synchronized (this) {
             buffer(new IndexEntry(endOffset, sizeBytes, newestTimestamp));
         }
@@ -170,7 +170,7 @@ final class SegmentIndex {
      * @param newestTimestamp receives the segment's newest timestamp at index 0
      * @return false if the files are incomplete and must be rebuilt
      */
-    boolean openSealed(long endOffset, long sizeBytes, long[] newestTimestamp) throws IOException {
+    public boolean openSealed(long endOffset, long sizeBytes, long[] newestTimestamp) throws IOException {
         IndexFile offsets = offsets();
         IndexFile times = times();
         ByteBuffer lastOffset = offsets.last();
@@ -193,7 +193,7 @@ final class SegmentIndex {
     }
 
     /** Uses whatever the files have, for a segment whose index cannot be rebuilt before its holes are repaired (H1). */
-    void openDamaged() throws IOException {
+    public void openDamaged() throws IOException {
         int count = offsets().countInFile();
         timesVerified = count == 0 || isFormat2(times().first());
         synchronized (this) {
@@ -202,7 +202,7 @@ final class SegmentIndex {
     }
 
     /** Returns the intact entries. One whose timestamp is lost has the highest possible one. */
-    List<IndexEntry> entries() throws IOException {
+    public List<IndexEntry> entries() throws IOException {
         int count;
         List<IndexEntry> buffered;
         synchronized (this) {
@@ -226,7 +226,7 @@ final class SegmentIndex {
     }
 
     /** Replaces all entries. If the disk is full, lookups start at the beginning of the segment. */
-    void replace(List<IndexEntry> entries) {
+    public void replace(List<IndexEntry> entries) {
         try {
             reset();
             for (IndexEntry entry : entries) {
@@ -244,10 +244,10 @@ final class SegmentIndex {
     }
 
     /** A problem of an index file. {@code damaged} is false if the file is only incomplete, which a crash can cause. */
-    record Problem(Path file, boolean damaged, String what) {}
+    public record Problem(Path file, boolean damaged, String what) {}
 
     /** Checks both files without changing them. The files of a {@code sealed} segment must be complete. */
-    List<Problem> problems(long endOffset, long sizeBytes, boolean sealed) throws IOException {
+    public List<Problem> problems(long endOffset, long sizeBytes, boolean sealed) throws IOException {
         List<Problem> problems = new ArrayList<>();
         for (IndexFile file : List.of(offsets(), times())) {
             ByteBuffer bytes = file.readAll();
@@ -266,12 +266,12 @@ final class SegmentIndex {
     }
 
     /** Returns whether the files have entries for this segment, and no rebuild or swap is in progress. */
-    synchronized boolean isWritten() {
+    public synchronized boolean isWritten() {
         return inFile > 0 && !rebuilding;
     }
 
     /** Returns whether the files of a sealed segment are complete and every entry has a valid CRC. */
-    boolean isIntact(long endOffset, long sizeBytes) throws IOException {
+    public boolean isIntact(long endOffset, long sizeBytes) throws IOException {
         IndexFile offsets = offsets();
         IndexFile times = times();
         ByteBuffer offsetBytes = offsets.readAll();
@@ -373,17 +373,17 @@ final class SegmentIndex {
      * Tries to take the exclusive right to rebuild or replace a sealed segment's index. After a result of true, {@link #endRebuild} must
      * follow.
      */
-    synchronized boolean beginRebuild() {
+    public synchronized boolean beginRebuild() {
         boolean acquired = !rebuilding;
         rebuilding = true;
         return acquired;
     }
 
-    synchronized void endRebuild() {
+    public synchronized void endRebuild() {
         rebuilding = false;
     }
 
-    void delete() throws IOException {
+    public void delete() throws IOException {
         offsets().delete();
         times().delete();
     }

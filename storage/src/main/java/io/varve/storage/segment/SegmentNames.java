@@ -9,52 +9,52 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /** The names of the files in a log's directory: an offset of twenty digits, and a suffix for the file's type. */
-final class SegmentNames {
-    static final String LOG = ".log";
-    static final String INDEX = ".index";
-    static final String TIME_INDEX = ".timeindex";
-    static final String PRODUCERS = ".producers";
-    static final String ABORTED = ".aborted";
-    static final String TEMPORARY = ".tmp";
-    /** The file of a {@link SegmentRewrite} that is still being written. */
-    static final String REWRITE = ".rewrite.tmp";
+public final class SegmentNames {
+    public static final String LOG = ".log";
+    public static final String INDEX = ".index";
+    public static final String TIME_INDEX = ".timeindex";
+    public static final String PRODUCERS = ".producers";
+    public static final String ABORTED = ".aborted";
+    public static final String TEMPORARY = ".tmp";
+    /** The file of a {@code SegmentRewrite} that is still being written. */
+    public static final String REWRITE = ".rewrite.tmp";
     /** A complete compacted segment that is about to replace several segments. */
     static final String SWAP = ".swap";
     /** The newest batches of a damaged log, copied from the journal. */
-    static final String SALVAGED = ".salvaged";
+    public static final String SALVAGED = ".salvaged";
 
     /** A segment file that could not be read completely, and that another file has replaced. */
-    static final String UNREADABLE = ".unreadable";
+    public static final String UNREADABLE = ".unreadable";
 
     /** The batches that a segment had beyond the recovery point at which it was sealed (H9). */
-    static final String TAIL = ".tail";
+    public static final String TAIL = ".tail";
 
     private static final int DIGITS = 20;
     private static final String ZEROS = "0".repeat(DIGITS);
 
     private SegmentNames() {}
 
-    static String of(long offset, String suffix) {
+    public static String of(long offset, String suffix) {
         String digits = Long.toString(offset);
         return ZEROS.substring(digits.length()) + digits + suffix;
     }
 
     /** Returns the name of a swap file that replaces the segments from {@code baseOffset} to {@code endOffset}. */
-    static String swap(long baseOffset, long endOffset) {
+    public static String swap(long baseOffset, long endOffset) {
         return of(baseOffset, "-") + of(endOffset, SWAP);
     }
 
     /** Returns the base offset in the name of a swap file, or empty for any other name. */
-    static OptionalLong swapBase(String name) {
+    public static OptionalLong swapBase(String name) {
         return swapEnd(name).isPresent() ? offset(name.substring(0, DIGITS + 1), "-") : OptionalLong.empty();
     }
 
-    static OptionalLong swapEnd(String name) {
+    public static OptionalLong swapEnd(String name) {
         return name.length() > DIGITS ? offset(name.substring(DIGITS + 1), SWAP) : OptionalLong.empty();
     }
 
     /** Returns the ascending offsets in the names of the directory's files with this suffix. */
-    static List<Long> offsets(FileStore files, Path directory, String suffix) throws IOException {
+    public static List<Long> offsets(FileStore files, Path directory, String suffix) throws IOException {
         List<Long> offsets = new ArrayList<>();
         if (files.exists(directory)) {
             for (String name : files.list(directory)) {
@@ -65,12 +65,12 @@ final class SegmentNames {
     }
 
     /** Works like {@link #offset}, but also accepts the number that distinguishes kept files of one offset, as in {@code OFFSET.2.unreadable}. */
-    static OptionalLong keptOffset(String name, String suffix) {
+    public static OptionalLong keptOffset(String name, String suffix) {
         return name.endsWith(suffix) ? offset(name.replaceFirst("\\.\\d+\\.", "."), suffix) : OptionalLong.empty();
     }
 
     /** Returns the offset in the name of a file with this suffix, or empty for any other name. */
-    static OptionalLong offset(String name, String suffix) {
+    public static OptionalLong offset(String name, String suffix) {
         if (name.length() != DIGITS + suffix.length() || !name.endsWith(suffix)) {
             return OptionalLong.empty();
         }

@@ -10,16 +10,16 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Immutable.</i>
  */
-final class Segments {
-    static final Segments NONE = new Segments(List.of());
+public final class Segments {
+    public static final Segments NONE = new Segments(List.of());
 
     private final List<Segment> all;
 
-    Segments(List<Segment> all) {
+    public Segments(List<Segment> all) {
         this.all = List.copyOf(all);
     }
 
-    List<Segment> all() {
+    public List<Segment> all() {
         return all;
     }
 
@@ -28,17 +28,17 @@ final class Segments {
     }
 
     @Nullable
-    Segment last() {
+    public Segment last() {
         return all.isEmpty() ? null : all.get(all.size() - 1);
     }
 
     /** Returns all segments except the active one. */
-    List<Segment> sealed() {
+    public List<Segment> sealed() {
         return all.isEmpty() ? all : all.subList(0, all.size() - 1);
     }
 
     /** Returns the index of the last segment whose base offset is at or below {@code offset}, or -1. */
-    int floorIndex(long offset) {
+    public int floorIndex(long offset) {
         int low = 0;
         int high = all.size() - 1;
         while (low <= high) {
@@ -68,7 +68,7 @@ final class Segments {
 
     /** Returns the list with {@code next} in place of {@code replaced}, or null if those are no longer consecutive segments of this list. */
     @Nullable
-    Segments replacing(List<Segment> replaced, Segment next) {
+    public Segments replacing(List<Segment> replaced, Segment next) {
         int at = all.indexOf(replaced.get(0));
         if (at < 0
                 || at + replaced.size() > all.size()

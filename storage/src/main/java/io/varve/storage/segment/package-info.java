@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * A partition's log as a sequence of segment files: writing, reading, recovery, retention and compaction. The
+ * A partition's log as a sequence of segment files: writing, reading and retention. Each further job has a subpackage. The
  * {@code directory} package uses it through {@code SegmentedLog} and {@code LogHome}. It is internal to the storage
  * module.
  */
