@@ -97,9 +97,8 @@ record ColdRead(ByteBuf buffer, List<AbortedRange> aborted) implements RemoteLog
         }
         RejectReason reason = switch (storage.kind()) {
             case OUT_OF_RANGE -> RejectReason.OFFSET_OUT_OF_RANGE; // Retention has deleted the records meanwhile.
-            case DAMAGED -> source.damagedReason(); // P34: damaged data is never sent.
             case CLOSED -> RejectReason.NOT_LEADER_OR_FOLLOWER;
-            default -> RejectReason.KAFKA_STORAGE_ERROR;
+            default -> RejectReason.KAFKA_STORAGE_ERROR; // A reader at a hole retries until it is repaired (H1).
         };
         return new OffsetAnswer.Refused(reason, subject + storage.getMessage());
     }

@@ -39,7 +39,7 @@ final class LogMailbox implements LogListener, Runnable {
 
     @Override
     public void onDamageFound(Damage damage) {
-        loop.post(() -> shell.damageFound(damage));
+        loop.post(shell::damageFound);
     }
 
     @Override

@@ -287,9 +287,7 @@ final class LoopLog implements ReplicaLog {
                     if (failure == null) {
                         completion.found(point.offset(), point.producers(), point.complete());
                     } else {
-                        completion.failed(
-                                String.valueOf(causeOf(failure).getMessage()),
-                                kindOf(failure) == LogException.Kind.DAMAGED);
+                        completion.failed(kindOf(failure) == LogException.Kind.DAMAGED);
                     }
                 }));
     }
@@ -354,9 +352,7 @@ final class LoopLog implements ReplicaLog {
                     if (failure == null) {
                         completion.read(chunks);
                     } else {
-                        completion.failed(
-                                String.valueOf(causeOf(failure).getMessage()),
-                                kindOf(failure) == LogException.Kind.DAMAGED);
+                        completion.failed();
                     }
                 }));
     }

@@ -43,9 +43,6 @@ interface ReadSource {
 
     AbortedIndex aborted();
 
-    /** Returns the error for a reader that has met damaged data (P34). */
-    RejectReason damagedReason();
-
     void remove(PartitionReader reader);
 
     /** Stops the replica because a reader's event has thrown. */

@@ -299,11 +299,6 @@ final class Readers implements ReadSource {
     }
 
     @Override
-    public RejectReason damagedReason() {
-        return replica.damage().readRefusal();
-    }
-
-    @Override
     public void failed(Throwable cause) {
         onFailure.accept(cause);
     }

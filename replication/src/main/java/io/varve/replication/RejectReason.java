@@ -38,7 +38,6 @@ public enum RejectReason {
     OFFSET_OUT_OF_RANGE,
     /** The log diverges from the records that the consumer has read (P32). */
     LOG_TRUNCATED,
-    CORRUPT_MESSAGE,
     /** The partition was closed, because the node is shutting down or the topic was deleted. */
     NETWORK_EXCEPTION,
     /** A broken invariant stopped the replica. */

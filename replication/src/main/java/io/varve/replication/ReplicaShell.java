@@ -17,7 +17,6 @@ import io.varve.replication.protocol.PeerReplies;
 import io.varve.replication.protocol.PeerStream;
 import io.varve.replication.protocol.ReplicaMessage;
 import io.varve.replication.replica.Replica;
-import io.varve.storage.Damage;
 import io.varve.storage.LogException;
 import io.varve.storage.LogTail;
 import io.varve.storage.PartitionLog;
@@ -129,9 +128,9 @@ final class ReplicaShell extends LoopMember {
         touched();
     }
 
-    void damageFound(Damage damage) {
+    void damageFound() {
         loop.assertInLoop();
-        replica.damageFound(damage.detail());
+        replica.damageFound();
         if (isActive()) { // The producer state is saved while it is known, so that no replay has to pass the hole (H8).
             snapshots.requireNext();
             takeSnapshot(new CompletableFuture<>());
@@ -290,7 +289,7 @@ final class ReplicaShell extends LoopMember {
     }
 
     private boolean checksProducers() {
-        return replica.damage().checksProducers();
+        return replica.checksProducers();
     }
 
     // ---- retention and trims

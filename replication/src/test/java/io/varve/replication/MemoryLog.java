@@ -47,6 +47,7 @@ public final class MemoryLog implements ReplicaLog {
     public int readChunksMax = DEFAULT_READ_CHUNKS;
     public boolean failed;
     public boolean damaged; // Reads fail.
+    public int failedReads;
     public boolean startSnapshotDamaged;
     public boolean lacksRoomForProducers; // A reset with producer state fails.
     public LogException.@Nullable Kind refuseReopen;
@@ -280,7 +281,8 @@ public final class MemoryLog implements ReplicaLog {
     public void read(long offset, int maxBytes, ReadCompletion completion) {
         executor.accept(() -> {
             if (damaged) {
-                completion.failed("wrong bytes", true);
+                failedReads++;
+                completion.failed();
                 return;
             }
             List<Chunk> found = new ArrayList<>();

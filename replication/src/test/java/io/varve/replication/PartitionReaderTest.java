@@ -272,7 +272,7 @@ class PartitionReaderTest extends PartitionFixture {
                 .orElseThrow();
         house.files.flipBit(log, 8 * 500);
         CollectingReader reader = read(partition, 0, MUCH, WINDOW);
-        await().until(() -> reader.ended() == RejectReason.CORRUPT_MESSAGE);
+        await().until(() -> reader.ended() == RejectReason.KAFKA_STORAGE_ERROR);
         assertThat(reader.batches()).isZero();
     }
 

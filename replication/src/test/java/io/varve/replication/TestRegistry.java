@@ -6,12 +6,7 @@ import java.util.OptionalLong;
 import java.util.function.IntToLongFunction;
 
 /** Nodes that are all eligible, each under the broker epoch that the function gives for it. */
-public record TestRegistry(long metadataIndex, IntToLongFunction brokerEpochs, boolean allowsFullFollowers)
-        implements NodeRegistry {
-    public TestRegistry(long metadataIndex, IntToLongFunction brokerEpochs) {
-        this(metadataIndex, brokerEpochs, false);
-    }
-
+public record TestRegistry(long metadataIndex, IntToLongFunction brokerEpochs) implements NodeRegistry {
     @Override
     public OptionalLong brokerEpoch(int nodeId) {
         return OptionalLong.of(brokerEpochs.applyAsLong(nodeId));

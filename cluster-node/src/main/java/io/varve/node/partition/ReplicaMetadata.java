@@ -62,18 +62,8 @@ public final class ReplicaMetadata {
         }
 
         @Override
-        public boolean allowsFullFollowers() {
-            return featureLevel >= FeatureRange.FULL_DISKS;
-        }
-
-        @Override
         public boolean allowsArrivals() {
             return featureLevel >= FeatureRange.SAFE_DEFAULTS;
-        }
-
-        @Override
-        public boolean allowsRepair() {
-            return featureLevel >= FeatureRange.REPAIR;
         }
 
         @Override

@@ -132,9 +132,7 @@ final class ResponseFrames {
                         broker,
                         from.getAck().getWrittenEndOffset(),
                         from.getAck().getFlushedEndOffset(),
-                        from.getAck().hasDurableStartOffset()
-                                ? from.getAck().getDurableStartOffset()
-                                : Ack.START_NOT_REPORTED,
+                        from.getAck().getDurableStartOffset(),
                         from.getAck().hasFullLogBytes() ? from.getAck().getFullLogBytes() : Ack.HAS_ROOM);
             case STATE ->
                 new State(

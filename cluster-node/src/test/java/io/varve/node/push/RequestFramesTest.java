@@ -88,15 +88,6 @@ class RequestFramesTest {
         assertThat(ResponseFrames.decode(ResponseFrames.encode(frame))).isEqualTo(frame);
     }
 
-    @Test
-    void shouldTellAnAckOfAnOlderReleaseFromOneOfAnUntrimmedLog() throws FrameDamage {
-        var response = ResponseFrames.encode(new PeerFrame.Messages(List.of(new Ack(ONE, 1, 2, 3, 5, 4)))).toBuilder();
-        response.getMessagesBuilder(0).getAckBuilder().clearDurableStartOffset();
-
-        assertThat(ResponseFrames.decode(response.build()))
-                .isEqualTo(new PeerFrame.Messages(List.of(new Ack(ONE, 1, 2, 3, 5, 4, Ack.START_NOT_REPORTED))));
-    }
-
     @ParameterizedTest
     @EnumSource(HelloVerdict.class)
     void shouldCarryEveryVerdict(HelloVerdict verdict) throws FrameDamage {

@@ -48,8 +48,6 @@ public final class Follower {
     private @Nullable ParkedOpen parked; // answered when the log's offsets are stable again
     private @Nullable String logFailure; // why the log has failed
     private @Nullable String diskFull; // why the healthy log must not grow
-    private boolean followsWhenFull; // The feature level allows H14.
-    private long refusedLogStart; // the leader's log start offset in the last Open that a full disk refused
 
     private record ParkedOpen(ReplicaMessage.Open message, PeerReplies replies) {}
 
@@ -83,14 +81,12 @@ public final class Follower {
             endSession(
                     isNewEpoch ? NackCode.FENCED : NackCode.UNKNOWN_SESSION, "the epoch is now " + fence.leaderEpoch());
             newestSession = 0;
-            refusedLogStart = 0;
         }
     }
 
-    /** Takes the index and the feature level of the metadata that this replica has applied. */
+    /** Takes the index of the metadata that this replica has applied. */
     public void onMembers(NodeRegistry members) {
         fence.metadataIndex(members.metadataIndex());
-        followsWhenFull |= members.allowsFullFollowers();
     }
 
     /** Takes over the high watermark when this replica stops being the leader. */
@@ -144,9 +140,8 @@ public final class Follower {
                             + fence.knownIndex());
         } else if (isStale(open)) {
             fence.nack(open, replies, NackCode.UNKNOWN_SESSION, "session " + newestSession + " is newer");
-        } else if (storageError() != null) {
-            refusedLogStart = logFailure == null ? open.leaderLogStartOffset() : 0;
-            fence.nack(open, replies, NackCode.STORAGE_ERROR, storageError());
+        } else if (logFailure != null) {
+            fence.nack(open, replies, NackCode.STORAGE_ERROR, logFailure);
         } else if (truncation != null || logStartMoving) {
             session = null; // The log's offsets must not be reported until the change is complete.
             newestSession = open.session();
@@ -169,7 +164,6 @@ public final class Follower {
 
     private void begin(ReplicaMessage.Open open, PeerReplies replies) {
         session = new Session(open, replies);
-        refusedLogStart = 0;
         newestSession = open.session();
         replies.reply(new ReplicaMessage.State(
                 id,
@@ -272,8 +266,8 @@ public final class Follower {
             return;
         }
         parked = null;
-        if (storageError() != null) {
-            fence.nack(waiting.message(), waiting.replies(), NackCode.STORAGE_ERROR, storageError());
+        if (logFailure != null) {
+            fence.nack(waiting.message(), waiting.replies(), NackCode.STORAGE_ERROR, logFailure);
         } else {
             begin(waiting.message(), waiting.replies());
         }
@@ -332,8 +326,8 @@ public final class Follower {
         if (current != null && current.phase == Session.Phase.OPEN && current.matches(append)) {
             return current;
         }
-        if (storageError() != null) {
-            fence.nack(append, replies, NackCode.STORAGE_ERROR, storageError());
+        if (logFailure != null) {
+            fence.nack(append, replies, NackCode.STORAGE_ERROR, logFailure);
         } else {
             unknownSession(append, replies);
         }
@@ -364,7 +358,7 @@ public final class Follower {
             return;
         }
         highWatermark.raise(current, settings.durability());
-        current.acknowledge(id, port.brokerEpoch(), log, settings.durability(), followsWhenFull && diskFull != null);
+        current.acknowledge(id, port.brokerEpoch(), log, settings.durability(), diskFull != null);
     }
 
     // ---- log events
@@ -393,11 +387,6 @@ public final class Follower {
 
     public @Nullable String diskFull() {
         return diskFull;
-    }
-
-    /** Returns why no session can be opened, or null. A leader of an earlier release would keep sending batches to a full follower. */
-    private @Nullable String storageError() {
-        return logFailure != null || followsWhenFull ? logFailure : diskFull;
     }
 
     /** Accepts sessions again. Reopening completes an interrupted reset, so the log may now start above the high watermark, or be empty at offset 0. */
@@ -444,10 +433,7 @@ public final class Follower {
     /** Returns the log start offset to advance to: the leader's, but at most this replica's high watermark (P37). */
     public long targetLogStart() {
         Session current = session;
-        if (current == null) {
-            return Math.min(refusedLogStart, highWatermark.offset());
-        }
-        return current.phase == Session.Phase.OPEN
+        return current != null && current.phase == Session.Phase.OPEN
                 ? Math.min(current.leaderLogStart, highWatermark.offset())
                 : log.logStartOffset();
     }

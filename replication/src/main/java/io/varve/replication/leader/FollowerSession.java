@@ -329,10 +329,8 @@ final class FollowerSession {
         }
 
         @Override
-        public void failed(String detail, boolean damaged) {
-            if (damaged) {
-                epoch.damaged(detail);
-            } else if (isCurrent()) {
+        public void failed(boolean damaged) {
+            if (!damaged && isCurrent()) { // After damage, the handshake times out, which leaves time for a repair.
                 readFailed(requestedNanos);
             }
         }
@@ -425,7 +423,7 @@ final class FollowerSession {
     /** P34: a batch that a follower reports as corrupt may be corrupt on the leader's disk. */
     private void verifyOwnCopy(long offset) {
         if (offset >= epoch.log.logStartOffset() && offset < epoch.log.writtenEndOffset()) {
-            epoch.read(offset, epoch.bounds.appendBytesMax(), new OwnCopyCheck(epoch));
+            epoch.read(offset, epoch.bounds.appendBytesMax(), new OwnCopyCheck());
         }
     }
 

@@ -88,12 +88,9 @@ final class FullFollower implements ReplicaLog.ReadCompletion {
     }
 
     @Override
-    public void failed(String detail, boolean damaged) {
+    public void failed() {
         hasReadFailed = true;
         readEnded();
-        if (damaged) {
-            epoch.damaged(detail);
-        }
     }
 
     private void readEnded() {

@@ -11,8 +11,6 @@ import java.util.function.Consumer;
  *
  * @param partition the partition's name, for messages
  * @param events runs the completion of a read as an event of the replica, and does nothing once the replica has stopped
- * @param damaged is called when a read for a follower finds the leader's log damaged; the replica then stops if another one can take over
- *     (P34)
  */
 public record LeaderParts(
         String partition,
@@ -21,8 +19,7 @@ public record LeaderParts(
         ReplicaPort port,
         Peers peers,
         LeaderSettings bounds,
-        Consumer<Runnable> events,
-        Consumer<String> damaged) {
+        Consumer<Runnable> events) {
 
     /** The knowledge about other nodes that survives role changes. */
     public record Peers(Links links, IsrFlapTracker flaps) {}

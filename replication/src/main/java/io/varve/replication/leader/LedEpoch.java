@@ -121,14 +121,7 @@ final class LedEpoch {
         return EpochEntry.epochAt(log.epochChain(), offset - 1);
     }
 
-    /** Reports that the leader's own log is damaged (P34). */
-    void damaged(String detail) {
-        if (!ended) {
-            parts.damaged().accept(detail);
-        }
-    }
-
-    /** Reads from disk. The completion runs as an event of the replica, so that damage stops only this replica (P34). */
+    /** Reads from disk. The completion runs as an event of the replica, so that an exception stops only this replica. */
     void read(long offset, int maxBytes, ReplicaLog.ReadCompletion completion) {
         log.read(offset, maxBytes, new ReplicaLog.ReadCompletion() {
             @Override
@@ -144,8 +137,8 @@ final class LedEpoch {
             }
 
             @Override
-            public void failed(String detail, boolean damaged) {
-                parts.events().accept(() -> completion.failed(detail, damaged));
+            public void failed() {
+                parts.events().accept(completion::failed);
             }
         });
     }
@@ -159,8 +152,8 @@ final class LedEpoch {
             }
 
             @Override
-            public void failed(String detail, boolean damaged) {
-                parts.events().accept(() -> completion.failed(detail, damaged));
+            public void failed(boolean damaged) {
+                parts.events().accept(() -> completion.failed(damaged));
             }
         });
     }

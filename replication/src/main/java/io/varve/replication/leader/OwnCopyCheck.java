@@ -5,17 +5,13 @@ import io.varve.replication.port.ReplicaLog;
 import io.varve.storage.Chunk;
 import java.util.List;
 
-/** Discards the result of a read and reports only damage. The read itself verifies every batch (P34). */
-record OwnCopyCheck(LedEpoch epoch) implements ReplicaLog.ReadCompletion {
+/** Discards the result of a read. The read itself verifies every batch, and the log reports a hole that it finds (P34). */
+record OwnCopyCheck() implements ReplicaLog.ReadCompletion {
     @Override
     public void read(List<Chunk> chunks) {
         chunks.forEach(Chunk::release);
     }
 
     @Override
-    public void failed(String detail, boolean damaged) {
-        if (damaged) {
-            epoch.damaged(detail);
-        }
-    }
+    public void failed() {}
 }

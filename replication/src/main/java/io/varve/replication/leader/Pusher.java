@@ -421,15 +421,9 @@ final class Pusher {
         }
 
         @Override
-        public void failed(String detail, boolean damaged) {
-            boolean isCurrent = reading == this;
-            if (isCurrent) {
+        public void failed() {
+            if (reading == this) {
                 reading = null;
-            }
-            if (damaged) {
-                epoch.damaged(detail);
-            }
-            if (isCurrent) { // This includes a damaged replica that keeps running because it is the only copy.
                 follower.readFailed(requestedNanos);
             }
         }

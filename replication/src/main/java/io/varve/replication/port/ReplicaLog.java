@@ -110,12 +110,8 @@ public interface ReplicaLog {
         /** Delivers the chunks, which the receiver must release. The list is empty if the offset is not written yet. */
         void read(List<Chunk> chunks);
 
-        /**
-         * Reports a failed read.
-         *
-         * @param damaged whether the read failed because the bytes are corrupt (P34)
-         */
-        void failed(String detail, boolean damaged);
+        /** Reports a failed read. If the bytes are corrupt, the log reports the hole itself (P34). */
+        void failed();
     }
 
     /**
@@ -140,7 +136,7 @@ public interface ReplicaLog {
          *
          * @param damaged whether the lookup failed because the bytes are corrupt (P34)
          */
-        void failed(String detail, boolean damaged);
+        void failed(boolean damaged);
     }
 
     // ---- changes

@@ -29,16 +29,6 @@ public interface NodeRegistry {
         return false;
     }
 
-    /** Returns whether the cluster's feature level lets a follower with a full disk keep a session (H14). */
-    default boolean allowsFullFollowers() {
-        return false;
-    }
-
-    /** Returns whether the cluster's feature level lets a replica with holes stay in service (H6). */
-    default boolean allowsRepair() {
-        return false;
-    }
-
     /** Returns whether the cluster's feature level lets a leader send its arrival times (K13). */
     default boolean allowsArrivals() {
         return false;

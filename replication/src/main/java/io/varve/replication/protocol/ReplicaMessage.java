@@ -165,9 +165,6 @@ public sealed interface ReplicaMessage {
             implements ToLeader {
         public static final long HAS_ROOM = -1;
 
-        /** The durable start of a follower whose release does not confirm trims. It satisfies every trim, so the leader does not wait. */
-        public static final long START_NOT_REPORTED = Long.MAX_VALUE;
-
         /** Creates the acknowledgement of a follower whose disk has room. */
         public Ack(
                 LogId partition,

@@ -2,7 +2,6 @@
 package io.varve.replication.replica;
 
 import io.varve.replication.DamageException;
-import io.varve.replication.RejectReason;
 import io.varve.replication.port.ReplicaLog;
 import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
@@ -11,11 +10,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what damage means for a running replica. From feature level 14 it stays in service while its node repairs the holes (H6), and a
- * replay or a truncation waits for that (H8). Below that level it stops if another replica has all committed records (P34).
+ * Decides what damage means for a running replica. It stays in service while its node repairs the holes (H6), and a replay or a truncation
+ * waits for that (H8).
  * <i>Confined to the partition loop.</i>
  */
-public final class FoundDamage {
+final class FoundDamage {
     private static final long RETRY_MIN_NANOS = 100_000_000L;
     private static final long RETRY_MAX_NANOS = 1_000_000_000L;
 
@@ -27,7 +26,6 @@ public final class FoundDamage {
     private final ReplicaLog log;
     private @Nullable PartitionState state;
     private @Nullable NodeRegistry members;
-    private @Nullable String detail;
     private @Nullable List<Hole> blockedBy; // the known holes when a replay or a truncation last failed
     private long blockedNanos;
     private int stuckEpoch; // the leader epoch that has been unable to continue since stuckNanos, or 0
@@ -47,28 +45,12 @@ public final class FoundDamage {
         members = registry;
     }
 
-    /** Called when a read or the scrub has found corruption in data that was durable. It throws as {@link #stopIfReplaceable} does. */
-    void found(String what) {
-        detail = what;
-        stopIfReplaceable();
-    }
-
-    /** Returns whether the feature level lets this node patch the log. */
-    public boolean isRepairable() {
-        return members != null && members.allowsRepair();
-    }
-
-    private @Nullable String description() {
-        List<Hole> holes = log.holes();
-        return detail != null && !isRepairable()
-                ? detail
-                : holes.isEmpty() ? null : holes.get(0).detail();
-    }
-
     /** Throws the exception that stops the replica, if it is damaged, cannot wait for a patch, and another complete copy is available. */
     void stopIfReplaceable() {
-        if ((!isRepairable() || isBeingAdded()) && description() != null && hasOtherCopy()) {
-            throw new DamageException("partition " + partition + ": this replica is damaged: " + description());
+        List<Hole> holes = isBeingAdded() ? log.holes() : List.of();
+        if (!holes.isEmpty() && hasOtherCopy()) {
+            throw new DamageException("partition " + partition + ": this replica is damaged: "
+                    + holes.getFirst().detail());
         }
     }
 
@@ -81,7 +63,7 @@ public final class FoundDamage {
     }
 
     /** Returns whether another member of the ISR or the ELR is on an eligible node. */
-    public boolean hasOtherCopy() {
+    boolean hasOtherCopy() {
         return state != null && (hasOther(state.isr()) || hasOther(state.elr()));
     }
 
@@ -91,22 +73,12 @@ public final class FoundDamage {
     }
 
     /** Returns whether a wrong checksum must fail a replay. Without any source of a repair, a doubtful state is more useful than none. */
-    public boolean checksProducers() {
-        return hasOtherCopy()
-                || (isRepairable() && state != null && state.replicas().size() > 1);
-    }
-
-    /** Returns the error for a reader at a hole. From feature level 14, only an operator lets readers skip it (H1, H13). */
-    public RejectReason readRefusal() {
-        if (isRepairable()) {
-            return RejectReason.KAFKA_STORAGE_ERROR;
-        }
-        return hasOtherCopy() ? RejectReason.NOT_LEADER_OR_FOLLOWER : RejectReason.CORRUPT_MESSAGE;
+    boolean checksProducers() {
+        return state != null && state.replicas().size() > 1;
     }
 
     /** Notes that damage has failed a replay or a truncation. */
-    void blocked(String what, long nowNanos) {
-        detail = what;
+    void blocked(long nowNanos) {
         blockedBy = log.holes();
         blockedNanos = nowNanos;
     }
@@ -159,12 +131,10 @@ public final class FoundDamage {
 
     /** Returns the description of the damage, or the given text if there is none. */
     String orElse(String otherProblem) {
-        String what = description();
-        if (what == null) {
-            return otherProblem;
-        }
-        return isRepairable()
-                ? "this replica is damaged, and waits for a repair: " + what
-                : "this replica is damaged, and no other in-sync replica is available to take over: " + what;
+        List<Hole> holes = log.holes();
+        return holes.isEmpty()
+                ? otherProblem
+                : "this replica is damaged, and waits for a repair: "
+                        + holes.getFirst().detail();
     }
 }

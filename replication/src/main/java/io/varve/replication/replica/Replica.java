@@ -139,9 +139,9 @@ public final class Replica {
         this.resignation = new PendingResignation(port);
         this.damage = new FoundDamage(name, settings.nodeId(), log);
         var peers = new LeaderParts.Peers(new Links(), new IsrFlapTracker(leaderSettings.steadiness()));
-        this.leaderParts = new LeaderParts(name, id, log, port, peers, leaderSettings, this::event, damage::found);
+        this.leaderParts = new LeaderParts(name, id, log, port, peers, leaderSettings, this::event);
         this.follower = new Follower(id, settings, checkpointed, log, producers, port);
-        this.startMoves = new StartMoves(name, log, this::event, follower::logStartMoving, damage::found);
+        this.startMoves = new StartMoves(name, log, this::event, follower::logStartMoving);
         this.truncation = new Truncation(name, log, producers, follower, work, this::onChangeFailed, this::advance);
     }
 
@@ -658,7 +658,7 @@ public final class Replica {
         if (log.failed() || kind == LogException.Kind.DISK_FULL || kind == LogException.Kind.IO) {
             onLogFailed(kind, detail);
         } else if (kind == LogException.Kind.DAMAGED) {
-            damage.blocked(operation + " failed: " + detail, lastEventNanos);
+            damage.blocked(lastEventNanos);
         } else {
             throw new InvariantException("partition " + name + ": " + operation + " failed: " + detail);
         }
@@ -732,9 +732,9 @@ public final class Replica {
         return kind == LogException.Kind.DISK_FULL ? RejectReason.DISK_FULL : RejectReason.KAFKA_STORAGE_ERROR;
     }
 
-    /** Reports corruption in data that was durable. {@link FoundDamage} decides whether the replica stops. */
-    public void damageFound(String detail) {
-        event(() -> damage.found(detail));
+    /** Called when the log has a new hole. {@link FoundDamage} decides whether the replica stops. */
+    public void damageFound() {
+        event(damage::stopIfReplaceable);
     }
 
     /** Returns whether another replica would take over if this one were found damaged. */
@@ -742,8 +742,9 @@ public final class Replica {
         return damage.hasOtherCopy();
     }
 
-    public FoundDamage damage() {
-        return damage;
+    /** See {@link FoundDamage#checksProducers}. */
+    public boolean checksProducers() {
+        return damage.checksProducers();
     }
 
     /** Returns whether this leader cannot start (H8), or has a hole that may keep its followers from committing (H7). */

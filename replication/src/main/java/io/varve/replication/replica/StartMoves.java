@@ -27,16 +27,13 @@ final class StartMoves {
     private final ReplicaLog log;
     private final Consumer<Runnable> events; // does nothing once the replica has stopped
     private final Consumer<Boolean> moves;
-    private final Consumer<String> damaged;
     private int inProgress;
     private boolean following;
     private boolean failed;
     private long retryAtNanos;
 
     /** @param moves gets true when the first change starts, and false when the last one has ended */
-    StartMoves(
-            String name, ReplicaLog log, Consumer<Runnable> events, Consumer<Boolean> moves, Consumer<String> damaged) {
-        this.damaged = damaged;
+    StartMoves(String name, ReplicaLog log, Consumer<Runnable> events, Consumer<Boolean> moves) {
         this.name = name;
         this.log = log;
         this.events = events;
@@ -104,13 +101,7 @@ final class StartMoves {
             moved.refused(
                     kind == LogException.Kind.DISK_FULL ? RejectReason.DISK_FULL : RejectReason.KAFKA_STORAGE_ERROR,
                     "partition " + name + ": could not advance the log start offset: " + detail);
-            events.accept(() -> {
-                ended(true);
-                if (kind == LogException.Kind.DAMAGED) {
-                    // P34: the only copy keeps running.
-                    damaged.accept("could not advance the log start offset: " + detail);
-                }
-            });
+            events.accept(() -> ended(true));
         }
 
         private void ended(boolean hasFailed) {

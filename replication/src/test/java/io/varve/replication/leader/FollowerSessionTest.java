@@ -238,18 +238,6 @@ class FollowerSessionTest extends LeaderFixture {
     }
 
     @Test
-    void shouldNotTakeAReadOfAnEpochThatIsOverForDamage() {
-        stage.log.preload(1, 4);
-        stage.lead(List.of(1, 2)).links(2).streams(2, 4);
-        stage.log.tailStart = stage.log.stagedEndOffset();
-        stage.nack(2, NackCode.CORRUPT);
-        stage.lead(EPOCH + 1, List.of(1, 2), 2);
-        stage.log.damaged = true;
-        stage.log.completions.remove().run();
-        assertThat(stage.said).noneMatch(line -> line.startsWith("damaged"));
-    }
-
-    @Test
     void shouldIgnoreThatASessionOfAnOlderEpochIsFenced() {
         stage.lead(List.of(1, 2)).links(2).streams(2, 0);
         stage.answer(
@@ -304,7 +292,7 @@ class FollowerSessionTest extends LeaderFixture {
         stage.nack(2, NackCode.CORRUPT);
         stage.log.damaged = true;
         stage.log.completions.remove().run();
-        assertThat(stage.said).contains("damaged wrong bytes"); // P34
+        assertThat(stage.log.failedReads).isEqualTo(1);
     }
 
     @Test

@@ -12,7 +12,6 @@ import io.varve.storage.LogId;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.UUID;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Node 1 as the leader of one epoch after the other, each with the high watermark that the one before has left. */
@@ -41,16 +40,10 @@ final class Lead {
     private long highWatermark;
 
     Lead(ReplicaSettings settings, long highWatermark, MemoryLog log, ReplicaPort port) {
-        this(settings, highWatermark, log, port, LeaderSettings.DEFAULT, detail -> {});
+        this(settings, highWatermark, log, port, LeaderSettings.DEFAULT);
     }
 
-    Lead(
-            ReplicaSettings settings,
-            long highWatermark,
-            MemoryLog log,
-            ReplicaPort port,
-            LeaderSettings bounds,
-            Consumer<String> damaged) {
+    Lead(ReplicaSettings settings, long highWatermark, MemoryLog log, ReplicaPort port, LeaderSettings bounds) {
         this.settings = settings;
         this.highWatermark = highWatermark;
         this.parts = new LeaderParts(
@@ -60,8 +53,7 @@ final class Lead {
                 port,
                 new LeaderParts.Peers(new Links(), new IsrFlapTracker(bounds.steadiness())),
                 bounds,
-                Runnable::run,
-                damaged);
+                Runnable::run);
     }
 
     static PartitionState state(int leaderEpoch, int partitionEpoch, List<Integer> isr, int minIsr) {

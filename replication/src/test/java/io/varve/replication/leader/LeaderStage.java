@@ -110,7 +110,7 @@ final class LeaderStage extends SolePort implements AutoCloseable {
         ReplicaSettings settings =
                 new ReplicaSettings(1, durability, false, 1 << 20, ReplicaSettings.DEFAULT_STAGED_BYTES_MAX);
         log.readChunksMax = Integer.MAX_VALUE;
-        lead = new Lead(settings, 0, log, this, bounds, detail -> said.add("damaged " + detail));
+        lead = new Lead(settings, 0, log, this, bounds);
     }
 
     LeaderStage lead(List<Integer> isr) {

@@ -48,7 +48,8 @@ class FollowerTroubleTest extends FollowerFixture {
         assertThat(nack.detail()).contains("/data");
         assertThat(rig.log.stagedEndOffset()).isEqualTo(end);
         rig.open(1, 1, 6);
-        assertThat(rig.nack().code()).isEqualTo(NackCode.STORAGE_ERROR);
+        rig.truncate(1, 1, 6, end);
+        assertThat(rig.ack().fullLogBytes()).isNotEqualTo(ReplicaMessage.Ack.HAS_ROOM);
 
         rig.replica.diskFull(null);
         rig.session(1, 1, 7, end);

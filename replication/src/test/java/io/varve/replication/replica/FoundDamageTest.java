@@ -6,11 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.replication.DamageException;
 import io.varve.replication.MemoryLog;
-import io.varve.replication.protocol.NodeRegistry;
+import io.varve.replication.TestRegistry;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.storage.Hole;
 import java.util.List;
-import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 class FoundDamageTest {
@@ -33,29 +32,7 @@ class FoundDamageTest {
         log.holes.add(new Hole(3, 5, "a wrong checksum"));
         FoundDamage damage = new FoundDamage("orders-0", 1, log);
         damage.onMetadata(state);
-        damage.onMembers(new RepairingNodes());
+        damage.onMembers(new TestRegistry(1, _ -> 1));
         return damage;
-    }
-
-    private record RepairingNodes() implements NodeRegistry {
-        @Override
-        public long metadataIndex() {
-            return 1;
-        }
-
-        @Override
-        public OptionalLong brokerEpoch(int nodeId) {
-            return OptionalLong.of(1);
-        }
-
-        @Override
-        public boolean isEligible(int nodeId) {
-            return true;
-        }
-
-        @Override
-        public boolean allowsRepair() {
-            return true;
-        }
     }
 }

@@ -110,17 +110,6 @@ class FullFollowerTest {
     }
 
     @Test
-    void shouldAdoptTheLogStartOfARefusedOpenBelowTheFeatureLevel() {
-        world.allowsFullFollowers = false;
-        begin();
-        setDisks(FULL, 3);
-        produce();
-        trim();
-        assertThat(world.node(3).log.start).isEqualTo(10);
-        assertThat(resets(3)).isZero();
-    }
-
-    @Test
     void shouldLetAnInternalTopicUseItsPartOfTheReserve() {
         configure(true, true);
         begin();
@@ -148,8 +137,7 @@ class FullFollowerTest {
         world.node(2).log.damaged = true;
         pass(60);
         assertThat(resets(3)).isZero();
-        assertThat(world.node(1).failures).hasSize(1);
-        world.nodes.values().forEach(node -> node.failures.clear());
+        assertThat(world.node(1).log.failedReads).isPositive();
     }
 
     @Test

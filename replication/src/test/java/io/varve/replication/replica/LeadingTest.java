@@ -201,7 +201,7 @@ class LeadingTest {
     }
 
     @Test
-    void shouldStopWhenAReadForAFollowerFindsDamage() { // P34
+    void shouldKeepLeadingWhenAReadForAFollowerFindsDamage() { // H6
         try (ReplicaRig rig = new ReplicaRig(1)) {
             rig.metadata(1, 1);
             rig.settle();
@@ -215,9 +215,9 @@ class LeadingTest {
                 handshake(rig, session);
             }
             rig.settle();
-            assertThat(rig.replica.role()).isEqualTo(Role.FAILED);
-            assertThat(rig.said).anyMatch(line -> line.startsWith("damaged:") && line.contains("wrong bytes"));
-            assertThat(rig.resignations).hasSize(1);
+            assertThat(rig.log.failedReads).isPositive();
+            assertThat(rig.replica.role()).isEqualTo(Role.LEADING);
+            assertThat(rig.resignations).isEmpty();
         }
     }
 

@@ -58,7 +58,6 @@ class ReplicaRandomTest {
         Run(long seed) {
             random = new Random(seed);
             world = new ReplicaWorld(random.nextBoolean() ? Durability.FLUSHED : Durability.WRITTEN, this::heard);
-            world.allowsFullFollowers = seed % 3 > 0;
         }
 
         private static final int ROUNDS_MAX =

@@ -40,7 +40,6 @@ final class ReplicaWorld {
     PartitionState state = new PartitionState(1, 1, 1, NODES, NODES, List.of(), min, 0);
     long index = 10;
     long now = 1;
-    boolean allowsFullFollowers = true;
 
     /** @param wire hears every message when it is delivered */
     ReplicaWorld(Durability durability, Consumer<String> wire) {
@@ -70,7 +69,7 @@ final class ReplicaWorld {
         void learn() {
             if (applied < index) {
                 applied = index;
-                replica.onMetadata(state, new TestRegistry(index, node -> 100 + node, allowsFullFollowers), now);
+                replica.onMetadata(state, new TestRegistry(index, node -> 100 + node), now);
                 replica.endOfTurn(now);
             }
         }

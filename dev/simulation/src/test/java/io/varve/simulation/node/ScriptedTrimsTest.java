@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.varve.replication.RejectReason;
 import io.varve.replication.StartMoved;
 import io.varve.replication.port.ReplicaLog;
-import io.varve.replication.protocol.ReplicaMessage.Ack;
 import io.varve.replication.protocol.ReplicaMessage.Commit;
 import io.varve.storage.LogException;
 import java.util.ArrayList;
@@ -154,22 +153,6 @@ class ScriptedTrimsTest extends ScriptFixture {
                 .asString()
                 .startsWith("REQUEST_TIMED_OUT")
                 .contains("nodes [3]");
-    }
-
-    @Test
-    void shouldNotWaitForAFollowerOfAReleaseThatDoesNotConfirmTrims() {
-        trim(1, 2);
-        script.deliverAllBut(3, 1);
-        Ack ack = (Ack) script.hold(3, 1, Ack.class).message();
-        script.connect(1, 3);
-        script.deliverWithout(Ack.class);
-        long session = script.hold(3, 1, Ack.class).message().session();
-        assertThat(answers).isEmpty();
-
-        Ack old = new Ack(Script.ID, ack.leaderEpoch(), session, ack.brokerEpoch(), 3, 3, Ack.START_NOT_REPORTED);
-        script.node(1).event(replica -> replica.onAnswer(3, old, script.now));
-
-        assertThat(answers).containsExactly("starts at 2");
     }
 
     @Test
