@@ -127,14 +127,19 @@ final class LogTailCheck {
         return segments;
     }
 
-    /** Completes an interrupted purge, which may have left any subset of its segments, and returns the remaining segments. */
+    /**
+     * Completes a purge, which may have left any subset of its segments, and returns the remaining segments. That includes an open one: after
+     * installing a snapshot, Ratis ignores a failure to close it, purges it under the name that it never got, and continues after the snapshot.
+     */
     private List<LogSegmentFile> withoutPurged(List<LogSegmentFile> segments, long snapshotIndex) throws IOException {
         int begin = 0;
         for (int i = 1; i < segments.size(); i++) {
             var before = segments.get(i - 1);
-            boolean gap =
-                    !before.isOpen() && before.last() + 1 < segments.get(i).first();
-            if (gap && segments.get(i).first() <= snapshotIndex + 1) {
+            long first = segments.get(i).first();
+            long next = before.isOpen()
+                    ? new SegmentScan(before.file(), before.first(), maxEntryLength).nextIndex()
+                    : before.last() + 1;
+            if (next < first && first <= snapshotIndex + 1) {
                 begin = i;
             }
         }

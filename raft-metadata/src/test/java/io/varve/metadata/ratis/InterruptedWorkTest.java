@@ -99,6 +99,18 @@ class InterruptedWorkTest {
         assertStarts(after(late, current -> segment(current, 1).delete()), "fourth");
     }
 
+    /** Ratis has failed to close a segment that an installed snapshot replaces, and has continued after that snapshot. */
+    @Test
+    void shouldStartWhenPurgeHasMissedSegmentWithItsOldName() throws Exception {
+        assertStarts(
+                after(late, current -> {
+                    segment(current, 1).delete();
+                    var replaced = segment(current, 0);
+                    Files.move(replaced.file(), current.resolve("log_inprogress_" + replaced.first()));
+                }),
+                "fourth");
+    }
+
     /** A snapshot was installed, and the log that it replaces is still there. */
     @Test
     void shouldStartWhenLogEndsBeforeTheSnapshot() throws Exception {
