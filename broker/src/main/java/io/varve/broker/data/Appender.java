@@ -292,7 +292,7 @@ public final class Appender implements AutoCloseable {
                     partition,
                     "the batch is transactional, but its request has no transactional id");
         }
-        TransactionAccess.requireWrite(topics.caller(), plane.lookup.image(), id);
+        TransactionAccess.requireWrite(topics.caller(), id);
         requireAcksAll(partition, batch, "a transactional batch");
         long producerId = BatchHeader.producerId(bytes, 0);
         short epoch = BatchHeader.producerEpoch(bytes, 0);
@@ -301,10 +301,9 @@ public final class Appender implements AutoCloseable {
                 id, producerId, epoch, log.topicId(), log.partition(), options.addsPartition()));
     }
 
-    /** T24, T25. */
+    /** T25: a condition needs the acknowledgement of all replicas, and cannot be part of a transaction. */
     private void checkCondition(
             Partition partition, ProduceBatch batch, long expectedEndOffset, boolean isTransactional) {
-        TransactionAccess.requireLevel(plane.lookup.image(), "conditional appends");
         requireAcksAll(partition, batch, "a conditional append");
         if (isTransactional) {
             throw refused(

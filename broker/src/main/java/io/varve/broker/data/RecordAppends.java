@@ -8,7 +8,6 @@ import io.varve.broker.error.Refusals;
 import io.varve.broker.peer.LeaderRouter.Effect;
 import io.varve.broker.peer.LeaderRouter.Route;
 import io.varve.broker.security.Caller;
-import io.varve.broker.transaction.TransactionAccess;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.internal.v1.ForwardAppendRequest;
@@ -95,9 +94,6 @@ public final class RecordAppends {
             // R2: the leader cannot check this for a forwarded request, which runs as the cluster.
             appender.requireWritable(topic, conditional != null);
             int partition = check(caller, topic.image(), request);
-            if (conditional != null) {
-                TransactionAccess.requireLevel(plane.lookup.image(), "conditional appends");
-            }
             boolean forward = !request.hasAllowForward() || request.getAllowForward();
             Route route = plane.router().toPartition(topic.name(), partition, forward);
             return route.isLocal()
