@@ -168,19 +168,16 @@ class FullDiskTest extends LogFixture {
     }
 
     @Test
-    void shouldDeleteALogWithoutAFreeByteOrABallast() throws Exception { // H15
-        appendRecords(30);
-        Directories.deleteBallast(files);
-        fillDisk(0);
+    void shouldKeepALogWholeUntilItsRemovalIsRecorded() throws Exception { // P14
+        files.failWith("No space left on device");
+        files.failOneIn(Operation.WRITE, 1);
+        assertFails(Kind.DISK_FULL, () -> delete(Directories.LOG));
 
-        delete(Directories.LOG);
-
-        assertThat(filesNamed("")).isEmpty();
+        files.clearFaults();
         files.losePower();
-        files.setCapacityBytes(Long.MAX_VALUE);
-        assertThat(pool.directly(() -> Directories.open(files, Directories.ROOT, SETTINGS, pool))
-                        .logs())
-                .isEmpty();
+        open();
+
+        assertThat(Batches.readAll(log, 1000)).containsExactly("0:a", "1:b");
     }
 
     @Test

@@ -9,7 +9,6 @@ import io.varve.storage.LogException.Kind;
 import io.varve.storage.LogId;
 import io.varve.storage.LogSettings;
 import io.varve.storage.PartitionLog;
-import io.varve.storage.file.FullDisk;
 import io.varve.storage.file.IoAction;
 import io.varve.storage.segment.Checkpoint;
 import io.varve.storage.segment.EpochChain;
@@ -212,7 +211,9 @@ final class LogRegistry implements Checkpoints.Source {
                     directory.await(log.abandon());
                     removing.add(id);
                 }
-                unregister(id, files);
+                // The entry must precede the files even on a full disk: a start would take a listed log without files
+                // for damaged.
+                directory.borrowBallast(() -> recordRemoval(id));
                 logs.remove(id);
             }
             files.run();
@@ -222,21 +223,6 @@ final class LogRegistry implements Checkpoints.Source {
             removing.remove(id);
         } catch (IOException e) {
             throw directory.failed("removing log " + id, e);
-        }
-    }
-
-    private void unregister(LogId id, IoAction files) throws IOException {
-        try {
-            directory.borrowBallast(() -> recordRemoval(id));
-        } catch (IOException e) {
-            if (!FullDisk.isCauseOf(e)) {
-                throw e;
-            }
-            // H15: another program has taken the room of the ballast too, so only the log's own files can make room.
-            // After a
-            // crash in between, the next start finds the log damaged or empty, and the metadata has it removed again.
-            files.run();
-            recordRemoval(id);
         }
     }
 
