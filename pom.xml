@@ -914,16 +914,6 @@
       </properties>
     </profile>
     <profile>
-      <!-- Deprecated: all tests outside the quick tier. Use the profile "ci" and dev/check. -->
-      <id>slow</id>
-      <properties>
-        <unit.test.tags>slow | release</unit.test.tags>
-        <integration.test.tags>!quick</integration.test.tags>
-        <test.archives />
-        <packages.skip>false</packages.skip>
-      </properties>
-    </profile>
-    <profile>
       <!-- The tests of the release tier, which dev/check runs in parts. -->
       <id>release</id>
       <properties>

@@ -9,7 +9,6 @@ import io.varve.node.config.VoterAddress;
 import io.varve.node.feature.NodeStep;
 import io.varve.node.peer.PeerChannels;
 import io.varve.node.peer.PeerListener;
-import io.varve.node.peer.StartingServices;
 import io.varve.node.push.PushSettings;
 import io.varve.proto.Release;
 import io.varve.transport.ChannelFactory;
@@ -70,7 +69,6 @@ final class PeerListenerStep implements NodeStep {
         } catch (IOException e) {
             throw Addresses.failure(SETTING, bind, e);
         }
-        StartingServices.of(config.identity().id()).forEach(listener::add);
         ChannelSettings settings = ChannelSettings.forMessagesUpTo(
                 Math.max(MemoryPlan.BATCH_BYTES_MAX, DELTA_BYTES), "varve-node/" + Release.VERSION);
         ClientTrust trust = tls().forChannels().orElse(null);

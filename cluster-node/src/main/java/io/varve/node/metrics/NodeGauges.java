@@ -56,7 +56,6 @@ public final class NodeGauges {
                 "varve.disk.throttle.seconds",
                 "Throttle time per produce response because the disk is nearly full.",
                 () -> disk.throttleMillis() / 1000.0);
-        gauge("varve.disk.throttle.ms", "Throttle time per produce response in milliseconds.", disk::throttleMillis);
         gauge(
                 "varve.disk.offline",
                 "1 if the storage directory is offline after a failed write or flush, otherwise 0.",

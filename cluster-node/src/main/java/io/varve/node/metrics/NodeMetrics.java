@@ -30,8 +30,7 @@ public final class NodeMetrics implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RecentRefusals.class);
 
     /** Prometheus' conventions refuse these names, which have a unit other than seconds, or a histogram's suffix. */
-    private static final Set<String> UNCONVENTIONAL =
-            Set.of("process.cpu.time", "system.cpu.count", "varve.disk.throttle.ms");
+    private static final Set<String> UNCONVENTIONAL = Set.of("process.cpu.time", "system.cpu.count");
 
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final JvmGcMetrics gc = new JvmGcMetrics();

@@ -51,11 +51,7 @@ class PeerChannelsTest {
             peers.add(GroupForwardServiceGrpc.getServiceDescriptor());
             assertRetriable(
                     peers, ForwardGroupCallRequest.getDefaultInstance(), "still starting, or runs an older release");
-
-            StartingServices.of(1).forEach(listener::add);
-
-            assertRetriable(peers, ForwardGroupCallRequest.getDefaultInstance(), "node 1 is still starting");
-            assertRetriable(peers, ForwardAppendRequest.getDefaultInstance(), "node 1 is still starting");
+            assertRetriable(peers, ForwardAppendRequest.getDefaultInstance(), "still starting");
         }
     }
 
