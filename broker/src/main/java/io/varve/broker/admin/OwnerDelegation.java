@@ -6,14 +6,12 @@ import io.varve.broker.peer.PeerCalls;
 import io.varve.broker.security.AuditLog;
 import io.varve.broker.security.Authentication;
 import io.varve.broker.security.Caller;
-import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.internal.v1.IssueOwnerTokenRequest;
 import io.varve.proto.internal.v1.IssueOwnerTokenResponse;
 import io.varve.proto.v1.DelegateOwnerRequest;
 import io.varve.proto.v1.DelegateOwnerResponse;
 import io.varve.proto.v1.ErrorReason;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 
 /**
  * Obtains tokens of other nodes for this node's owner, so that the secret in the owner file stays worthless on other machines. Nodes already
@@ -21,14 +19,11 @@ import java.util.function.Supplier;
  */
 public final class OwnerDelegation {
     private final Authentication authentication;
-    private final Supplier<MetadataImage> image;
     private final PeerCalls peers;
     private final AuditLog audit;
 
-    public OwnerDelegation(
-            Authentication authentication, Supplier<MetadataImage> image, PeerCalls peers, AuditLog audit) {
+    public OwnerDelegation(Authentication authentication, PeerCalls peers, AuditLog audit) {
         this.authentication = authentication;
-        this.image = image;
         this.peers = peers;
         this.audit = audit;
     }

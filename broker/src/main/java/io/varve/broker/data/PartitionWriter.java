@@ -83,7 +83,7 @@ public final class PartitionWriter {
     }
 
     private final AppendGate disk;
-    private volatile int maxBatchBytes; // volatile: raised with the feature level
+    private final int maxBatchBytes;
     private final ByteBufAllocator allocator;
     private final LoopClock clock;
     private final LongConsumer onAppended;
@@ -118,11 +118,6 @@ public final class PartitionWriter {
     /** Sets the registry for the topics that validate schema ids. Until then, their batches are refused retriably. */
     public void validateWith(SchemaIds ids) {
         schemaIds = ids;
-    }
-
-    /** Changes the node's limit, whose default depends on the feature level. */
-    public void limitBatches(int bytes) {
-        maxBatchBytes = bytes;
     }
 
     /** Replaces the partitions that refuse batches because a queue holds their records (Q32). */

@@ -3,8 +3,6 @@ package io.varve.broker.transaction;
 
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.Caller;
-import io.varve.metadata.image.FeatureRange;
-import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
@@ -20,10 +18,6 @@ public final class TransactionAccess {
         require(caller, Operation.OPERATION_WRITE, id);
     }
 
-    public static void requireWrite(Caller caller, MetadataImage image, String id) {
-        requireWrite(caller, id);
-    }
-
     static void require(Caller caller, Operation operation, String id) {
         caller.require(operation, Resource.RESOURCE_TRANSACTIONAL_ID, id);
 
@@ -32,17 +26,6 @@ public final class TransactionAccess {
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,
                     "a transactional id must have 1 to " + TransactionSettings.ID_LENGTH_MAX
                             + " characters, but this one has " + id.length());
-        }
-    }
-
-    /** @param feature its name, in the plural */
-    public static void requireLevel(MetadataImage image, String feature) {
-        if (image.featureLevel() < FeatureRange.TRANSACTIONS) {
-            throw new BrokerException(
-                    ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION,
-                    feature + " need feature level " + FeatureRange.TRANSACTIONS + ", but the cluster is at level "
-                            + image.featureLevel(),
-                    "upgrade all nodes, and then run varve cluster upgrade");
         }
     }
 

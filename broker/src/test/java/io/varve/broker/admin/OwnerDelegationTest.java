@@ -29,7 +29,7 @@ class OwnerDelegationTest {
     private final TestSecurity second = new TestSecurity(image);
     private final TestPeers peers = new TestPeers().script(2, request -> second.authentication.issueOwnerToken());
     private final OwnerDelegation delegation =
-            new OwnerDelegation(first.authentication, image, peers, new AuditLog(first.audit::add));
+            new OwnerDelegation(first.authentication, peers, new AuditLog(first.audit::add));
     private String fileHeader;
     private Caller owner;
 

@@ -46,7 +46,7 @@ final class QuotaPrefixCommand extends ParentCommand {
             description = {
                 "Set the partition cap of a prefix.",
                 "A request that would give the topics under the prefix more partitions is refused, even for super users."
-                        + " Existing partitions remain. Caps need feature level 9."
+                        + " Existing partitions remain."
             },
             footer = {"  varve quota prefix set team-a. --partitions 500"})
     static final class SetCap extends ClientCommand {

@@ -40,7 +40,7 @@ import picocli.CommandLine.Parameters;
         footer = {
             "",
             "An ACL with the principal Role:NAME applies to the members of that role. A role exists while it has members or"
-                    + " ACLs. Roles need feature level 9."
+                    + " ACLs."
         })
 public final class RoleCommand extends ParentCommand {
     private static final String ROLE_HELP = "The role's name.";

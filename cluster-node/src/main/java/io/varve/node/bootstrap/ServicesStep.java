@@ -117,10 +117,7 @@ final class ServicesStep implements NodeStep {
         devices = features.mqtt.devices(context, assembled);
         HistoryQueries history = startHistory(context, data, features.groups.sampler());
         var owner = new OwnerDelegation(
-                access.authentication(),
-                context.image(),
-                context.peers(),
-                access.control().audit());
+                access.authentication(), context.peers(), access.control().audit());
         set = new PublicServices(
                 broker,
                 history,

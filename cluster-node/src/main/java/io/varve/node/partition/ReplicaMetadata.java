@@ -57,11 +57,6 @@ public final class ReplicaMetadata {
             implements NodeRegistry {
 
         @Override
-        public boolean allowsHorizonInAppends() {
-            return featureLevel >= FeatureRange.MIRRORING;
-        }
-
-        @Override
         public boolean allowsArrivals() {
             return featureLevel >= FeatureRange.SAFE_DEFAULTS;
         }

@@ -3,7 +3,6 @@ package io.varve.node.repair;
 
 import io.varve.broker.error.BrokerException;
 import io.varve.loop.Loop;
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.runtime.TaskWatch;
 import io.varve.node.upkeep.DiskWatch;
@@ -138,7 +137,7 @@ public final class HoleRepair {
     /** Completes with whether the next step may follow at once. */
     private CompletableFuture<Boolean> advance(Case one, PartitionLog log) {
         PartitionImage state = node.state(one.id).orElse(null);
-        if (state == null || log.damage().isPresent() || node.image().get().featureLevel() < FeatureRange.REPAIR) {
+        if (state == null || log.damage().isPresent()) {
             return CompletableFuture.completedFuture(false);
         }
         // A fill that fails has often just found a hole, so the round runs in any case.
@@ -182,7 +181,7 @@ public final class HoleRepair {
         });
     }
 
-    /** Lists the known holes, at every feature level. It does not block. */
+    /** Lists the known holes. It does not block. */
     public DescribeHolesResponse describe(DescribeHolesRequest request) {
         int limit = request.getLimit() <= 0 ? DESCRIBED_MAX : Math.min(request.getLimit(), DESCRIBED_MAX);
         var response = DescribeHolesResponse.newBuilder();

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.repair;
 
-import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.node.upkeep.Job;
 import io.varve.storage.LogId;
@@ -14,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the {@code .damaged} copies of logs once another copy is verified (H10), at every feature level. That is the replica itself when it
+ * Deletes the {@code .damaged} copies of logs once another copy is verified (H10). That is the replica itself when it
  * has copied everything and is in sync. On a full disk, where it cannot get there, it is a leader that has just scrubbed its log (H16).
  * <i>Thread-safe.</i>
  *
@@ -60,7 +59,7 @@ public record ReplacedLogs(
             return CompletableFuture.completedFuture(
                     log.damage().isEmpty() && log.holes().isEmpty());
         }
-        return isDiskFull.getAsBoolean() && node.image().get().featureLevel() >= FeatureRange.REPAIR
+        return isDiskFull.getAsBoolean()
                 ? new WholeCopy(node, state.leader(), id).verify()
                 : CompletableFuture.completedFuture(false);
     }

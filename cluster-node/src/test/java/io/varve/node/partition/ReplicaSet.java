@@ -240,11 +240,6 @@ final class ReplicaSet implements AutoCloseable {
         public boolean allowsArrivals() {
             return true;
         }
-
-        @Override
-        public boolean allowsHorizonInAppends() {
-            return true;
-        }
     }
 
     @SuppressWarnings("NullAway.Init") // start() sets the fields

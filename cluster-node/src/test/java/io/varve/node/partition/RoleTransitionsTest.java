@@ -176,15 +176,6 @@ class RoleTransitionsTest {
     }
 
     @Test
-    void shouldLetLeadersSendTheirHorizonOnlyFromTheLevelOfMirroring() { // X10
-        for (int level : List.of(FeatureRange.MIRRORING - 1, FeatureRange.MIRRORING)) {
-            assertThat(ReplicaMetadata.members(image.plus(new MetadataRecord.FeatureRecord(level)))
-                            .allowsHorizonInAppends())
-                    .isEqualTo(level == FeatureRange.MIRRORING);
-        }
-    }
-
-    @Test
     void shouldLogALeadershipOnceThoughItsIsrChanges() {
         var logger = (Logger) LoggerFactory.getLogger(RoleTransitions.class);
         var lines = new ListAppender<ILoggingEvent>();

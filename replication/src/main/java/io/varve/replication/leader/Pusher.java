@@ -323,7 +323,7 @@ final class Pusher {
                 horizon = Math.max(horizon, areCached ? chunk.tombstoneHorizon() : epoch.log.tombstoneHorizon());
             }
         }
-        return horizon >= 0 && epoch.members().allowsHorizonInAppends() ? horizon : LeaderPosition.HORIZON_NOT_SENT;
+        return horizon >= 0 ? horizon : LeaderPosition.HORIZON_NOT_SENT;
     }
 
     /**

@@ -24,11 +24,6 @@ public interface NodeRegistry {
         return false;
     }
 
-    /** Returns whether the cluster's feature level lets a leader send its tombstone horizon (X10). */
-    default boolean allowsHorizonInAppends() {
-        return false;
-    }
-
     /** Returns whether the cluster's feature level lets a leader send its arrival times (K13). */
     default boolean allowsArrivals() {
         return false;

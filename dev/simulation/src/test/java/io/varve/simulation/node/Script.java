@@ -163,8 +163,8 @@ final class Script implements AutoCloseable {
 
     /** The partition gets these replicas; without any, its move is given up. */
     void move(Integer... replicas) {
-        if (image().featureLevel() < FeatureRange.BASELINE) {
-            controller.apply(new RaiseFeatureLevel(FeatureRange.BASELINE));
+        if (image().featureLevel() < FeatureRange.MOVES) {
+            controller.apply(new RaiseFeatureLevel(FeatureRange.MOVES));
         }
         controller.apply(new AlterReassignments(List.of(new PartitionToMove(ID.topicId(), 0, List.of(replicas), 0))));
     }
