@@ -11,6 +11,7 @@ import io.varve.broker.inspection.NodeSurvey;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
+import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.image.SlowReplicas;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.machine.FeatureLevels;
@@ -105,7 +106,9 @@ final class HealthCheck {
         answer.getAliveNodesList().stream()
                 .filter(node -> !survey.isServing(node) && !stalls.containsKey(node) && !cluster.isStale())
                 .forEach(node -> answer.addProblems(StallProblems.unreported(cluster, node)));
-        image.brokers().values().stream().filter(b -> !b.damaged().isEmpty()).forEach(this::damageProblem);
+        image.brokers().values().stream()
+                .filter(b -> !image.damagedReplicas(b.id()).isEmpty())
+                .forEach(this::damageProblem);
         answer.addAllProblems(HoleProblems.of(cluster));
         SlowNodeProblems.of(cluster, () -> image.topics().all().stream().flatMap(topic -> topic.partitions().stream()))
                 .forEach(answer::addProblems);
@@ -310,11 +313,12 @@ final class HealthCheck {
 
     /** A damaged replica is being rebuilt if its partition has a leader. */
     private void damageProblem(BrokerImage broker) {
-        long alone = broker.damaged().stream()
+        List<ReplicaId> damaged = image.damagedReplicas(broker.id());
+        long alone = damaged.stream()
                 .filter(id ->
                         image.topics().find(id).filter(p -> !p.hasLeader()).isPresent())
                 .count();
-        int all = broker.damaged().size();
+        int all = damaged.size();
         addProblem(
                 "REPLICA_DAMAGED",
                 "broker=" + broker.id(),

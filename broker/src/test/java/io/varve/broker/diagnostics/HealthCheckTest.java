@@ -12,6 +12,8 @@ import io.varve.broker.inspection.QuorumDescriptions;
 import io.varve.metadata.LeaderInfo;
 import io.varve.metadata.QuorumState;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.image.MetadataRecord;
+import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.machine.Generations;
 import io.varve.proto.internal.v1.InspectDiskResponse;
 import io.varve.proto.v1.ClusterProblem;
@@ -70,6 +72,21 @@ class HealthCheckTest {
         assertThat(answer.getNoticesList())
                 .extracting(ClusterProblem::getReason, ClusterProblem::getSubject, ClusterProblem::getMessage)
                 .containsExactly(tuple(reason, "broker=2", "node 2: something needs attention"));
+    }
+
+    @Test
+    void shouldForgetADamagedReplicaWhoseTopicIsDeleted() {
+        TestImage cluster = whole();
+        var damaged = List.of(new ReplicaId(TestImage.topicId("orders"), 0));
+        become(cluster.plus(new MetadataRecord.BrokerRecord(
+                cluster.get().broker(2).orElseThrow().damaged(damaged))));
+        assertThat(describe(GOOD).getProblemsList())
+                .extracting(ClusterProblem::getReason)
+                .contains("REPLICA_DAMAGED");
+
+        become(cluster.plus(new MetadataRecord.TopicRemovedRecord(TestImage.topicId("orders"))));
+
+        assertThat(describe(GOOD).getProblemsList()).isEmpty();
     }
 
     @Test

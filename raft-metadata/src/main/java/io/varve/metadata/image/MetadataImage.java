@@ -113,6 +113,16 @@ public record MetadataImage(
         return Optional.ofNullable(brokers.get(id));
     }
 
+    /** Returns the damaged replicas that a node still has. Its own list also keeps those that were deleted or moved away, until it restarts. */
+    public List<ReplicaId> damagedReplicas(int nodeId) {
+        return broker(nodeId).stream()
+                .flatMap(node -> node.damaged().stream())
+                .filter(id -> topics.find(id)
+                        .filter(p -> p.replicas().contains(nodeId))
+                        .isPresent())
+                .toList();
+    }
+
     public Optional<TopicImage> topic(UUID id) {
         return topics.find(id);
     }

@@ -67,7 +67,7 @@ public record ScrubFeature(FeatureContext node, RepairFeature repair) implements
 
     /** A voter with damaged Raft files keeps running, so no other alert shows that the quorum lacks its vote. */
     static long damagedReplicas(MetadataImage image, int nodeId, NodeHealth health) {
-        return image.broker(nodeId).map(self -> self.damaged().size()).orElse(0)
+        return image.damagedReplicas(nodeId).size()
                 + health.warnings().stream()
                         .filter(warning -> warning.reason().equals(NodeSurvey.DISK_LOST))
                         .count();
