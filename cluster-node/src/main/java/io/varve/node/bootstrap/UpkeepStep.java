@@ -83,8 +83,14 @@ final class UpkeepStep implements NodeStep {
 
     @Override
     public void start() throws LogException {
-        Upkeep upkeep =
-                new Upkeep(data.directory(), partitions.partitions().table(), disk, clock, replication, queues.holds());
+        Upkeep upkeep = new Upkeep(
+                data.directory(),
+                partitions.partitions().table(),
+                disk,
+                clock,
+                replication,
+                queues.holds(),
+                partitions::image);
         // Appends must not begin on a disk that is full already.
         upkeep.checkDisk();
         upkeep.start(timer, config.timers(), config.disk().checkInterval());

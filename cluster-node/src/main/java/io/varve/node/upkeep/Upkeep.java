@@ -4,6 +4,8 @@ package io.varve.node.upkeep;
 import io.varve.broker.queue.hold.QueueHolds;
 import io.varve.loop.Ages;
 import io.varve.loop.LoopClock;
+import io.varve.metadata.image.MetadataImage;
+import io.varve.metadata.machine.Generations;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.SteadyTimer.Chore;
 import io.varve.node.config.TimersConfig;
@@ -16,6 +18,7 @@ import io.varve.storage.LogException;
 import io.varve.storage.LogId;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,7 +30,8 @@ public record Upkeep(
         DiskWatch disk,
         LoopClock clock,
         ReplicationCounters replication,
-        QueueHolds queues) {
+        QueueHolds queues,
+        Supplier<MetadataImage> image) {
 
     private static final Logger LOG = LoggerFactory.getLogger(Upkeep.class);
     private static final Duration STRAY_AGE = Duration.ofHours(24);
@@ -130,12 +134,21 @@ public record Upkeep(
         }
     }
 
-    /** H15: a topic that was deleted while the node was down is a stray too, so a full disk keeps none for longer than it can afford. */
     private void deleteStrays() throws LogException {
-        long expired = clock.ages().cutoff(STRAY_AGE.toMillis());
-        while (directory.deleteOldestStray(disk.now().state() == DiskWatch.State.FULL ? Long.MAX_VALUE : expired)) {
+        while (directory.deleteOldestStray(strayCutoff(clock.ages(), disk.now().state(), image.get()))) {
             checkDisk();
         }
+    }
+
+    /**
+     * Returns the time before which a log must have been set aside to be deleted. A topic that was deleted while the node was down leaves
+     * such logs, so a full disk does not keep them (H15). After a forced recovery of the quorum, though, they may be the only copy of a topic
+     * that the metadata has lost, and its operator gets the whole day.
+     */
+    static long strayCutoff(Ages ages, DiskWatch.State disk, MetadataImage image) {
+        return disk == DiskWatch.State.FULL && Generations.of(image.index()) == 0
+                ? Long.MAX_VALUE
+                : ages.cutoff(STRAY_AGE.toMillis());
     }
 
     /** Skips the task once the directory is offline (P36), where it would only report the same failure again. */
