@@ -30,7 +30,7 @@ class IncompleteClassPathTest {
             node.createTopic("t", 1);
             assertThat(run(Sending.class, missing, node))
                     .contains("NoClassDefFoundError", missing.replace('.', '/'))
-                    .contains("netty-common 4.");
+                    .contains("varve-client-shaded");
         }
     }
 
