@@ -7,6 +7,7 @@ import io.varve.queue.core.QueuePartition;
 import io.varve.queue.core.QueueSettings;
 import io.varve.queue.core.Receipt;
 import io.varve.queue.scan.BatchScanner;
+import io.varve.record.BatchCopy;
 import io.varve.record.BatchHeader;
 import io.varve.record.BatchReader;
 import io.varve.record.LogRecord;
@@ -184,17 +185,21 @@ final class QueueTruth {
     private @Nullable BatchSeen markerOf(LogId id, BatchSeen data) {
         MirrorLog log = evidence.partition(id).committed;
         for (int i = log.countBelow(data.endOffset()); i < log.size(); i++) {
-            if (ends(log.at(i), data)) {
+            if (ends(id, log.at(i), data)) {
                 return log.at(i);
             }
         }
         return null;
     }
 
-    private boolean ends(BatchSeen marker, BatchSeen data) {
+    /** A restore leaves old batches in the store, and loads their markers under the id of a copy (O29). */
+    private boolean ends(LogId id, BatchSeen marker, BatchSeen data) {
         ByteBuffer bytes = bytesOf(marker);
+        long writer = BatchHeader.producerId(bytesOf(data), 0);
+        long restoredEnd = evidence.partition(id).restoredEnd;
+        boolean spansReload = data.baseOffset() < restoredEnd && marker.baseOffset() >= restoredEnd;
         return BatchHeader.isControl(bytes, 0)
-                && BatchHeader.producerId(bytes, 0) == BatchHeader.producerId(bytesOf(data), 0);
+                && BatchHeader.producerId(bytes, 0) == (spansReload ? BatchCopy.copiedProducerId(writer) : writer);
     }
 
     private ByteBuffer bytesOf(BatchSeen batch) {
@@ -345,6 +350,6 @@ final class QueueTruth {
                 .filter(loss -> loss.fromOffset() >= batch.endOffset()
                         && (marker == null || loss.fromOffset() <= marker.baseOffset()))
                 .flatMap(loss -> loss.batches().stream())
-                .anyMatch(lost -> ends(lost, batch));
+                .anyMatch(lost -> ends(partition.id, lost, batch));
     }
 }
