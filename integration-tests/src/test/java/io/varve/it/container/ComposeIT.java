@@ -99,7 +99,8 @@ class ComposeIT {
                         .map(match -> match.group(1))
                         .distinct())
                 .containsExactlyInAnyOrder(
-                        "CLUSTER_ID QUORUM_VOTERS SECURITY PEER_BIND RAFT_BIND LOG_LEVEL NODE_ID PEER_ADVERTISED LISTENERS"
+                        ("CLUSTER_ID QUORUM_VOTERS SECURITY PEER_BIND RAFT_BIND LOG_LEVEL NODE_ID PEER_ADVERTISED LISTENERS"
+                                        + " AUTO_CREATE_TOPICS_ENABLE CONSOLE_ACTIONS CONSOLE_CLIENTS MIRROR_ALLOW_BOOTSTRAP")
                                 .split(" "));
     }
 
