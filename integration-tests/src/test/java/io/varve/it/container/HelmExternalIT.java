@@ -101,8 +101,9 @@ class HelmExternalIT {
 
     @Test
     void shouldLetClientsOutsideReachEveryNodeAndSeeItsRack() throws IOException {
+        // During an election of the controller, the creation fails with an unknown outcome.
+        eventually(() -> fromOutside("varve topic create t --assignment 1:2:3 --if-not-exists"));
         String output = fromOutside("""
-                varve topic create t --assignment 1:2:3
                 java -XX:TieredStopAtLevel=1 %s %s t /ca.crt
                 varve consume t
                 """.formatted(OutsideKafkaClient.class.getName(), bootstrap.get("kafka")));
@@ -210,6 +211,7 @@ class HelmExternalIT {
         try {
             await().atMost(Duration.ofMinutes(8))
                     .pollInterval(Duration.ofSeconds(2))
+                    .ignoreExceptionsInstanceOf(IOException.class)
                     .untilAsserted(assertion);
         } catch (RuntimeException e) {
             throw new AssertionError(kubelet.lastFailure() + "\n" + kubelet.logs(""), e);
