@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node with the default memory catches up while Kafka's producers, with their defaults, send at full speed. */
@@ -58,7 +59,8 @@ class RestartUnderLoadIT {
     private volatile boolean sending = true;
 
     @Test
-    void shouldCatchUpWithoutAFailedSendOrAllocationAndKeepEveryRecord(@TempDir Path directory) throws IOException {
+    void shouldCatchUpWithoutAFailedSendOrAllocationAndKeepEveryRecord(
+            @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws IOException {
         int port = Ports.run(3);
         Map<String, Object> kafka = Map.of("bootstrap.servers", "127.0.0.1:" + port + ",127.0.0.1:" + (port + 1));
         try (ClusterProcesses nodes =
