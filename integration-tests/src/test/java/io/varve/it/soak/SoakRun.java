@@ -241,8 +241,11 @@ public final class SoakRun {
             check();
             String progress = monitor.sample(second());
             if (second() >= nextHeapSample) {
-                nextHeapSample = second() + Math.max(20, options.duration().toSeconds() / HEAP_SAMPLES);
+                long began = second();
                 nodes.runningIds().forEach(id -> monitor.sampleHeap(id, second()));
+                // A sample pauses each node, which can cost it its ISRs, so sampling gets a tenth of the time at most.
+                long interval = Math.max(20, options.duration().toSeconds() / HEAP_SAMPLES);
+                nextHeapSample = began + Math.max(interval, 10 * (second() - began));
                 charts.write(options.directory(), second());
                 print(progress);
             }
