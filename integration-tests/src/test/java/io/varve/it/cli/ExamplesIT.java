@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,6 +23,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("release")
 class ExamplesIT {
     private static final Path EXAMPLES = Path.of(System.getProperty("varve.sources"), "examples");
+
+    /** Otherwise the first example spends its time limit on the build. */
+    @BeforeAll
+    @Timeout(900)
+    static void build() throws IOException, InterruptedException {
+        Process launcher = new ProcessBuilder(EXAMPLES.resolveSibling("varve").toString(), "version")
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(launcher.getInputStream().readAllBytes(), UTF_8);
+        assertThat(launcher.waitFor()).as(output).isZero();
+    }
 
     @ParameterizedTest
     @ValueSource(
