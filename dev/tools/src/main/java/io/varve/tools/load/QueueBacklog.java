@@ -64,7 +64,7 @@ final class QueueBacklog {
         System.out.printf(Locale.ROOT, "%,d %s records%n", records, isRetrying ? "retrying" : "delayed");
         create(Map.of());
         nodes.printHeaps("before");
-        start(Duration.ofSeconds(30 + records / 8000));
+        start(Duration.ofSeconds(60 + records / 8000));
         awaitBeforeDue(
                 "all records wait", () -> delayed() == records && (!isRetrying || confirmedRetries.get() >= records));
         nodes.printHeaps("while all wait");
