@@ -76,6 +76,7 @@ public final class ControllerCore {
     private final LeaderBalance balance;
     private final SlowNodePolicy slowNodes;
     private final ImageComparison comparison;
+    private final TermConfirmation confirmation;
 
     // Invariant: at most one of the two is not NONE.
     private long activatingTerm = NONE;
@@ -115,6 +116,7 @@ public final class ControllerCore {
         this.balance = new LeaderBalance(settings.session().toNanos());
         this.slowNodes = new SlowNodePolicy(settings.slowNodes());
         this.comparison = new ImageComparison(port, settings.compareInterval().toNanos());
+        this.confirmation = new TermConfirmation(port, settings.session());
     }
 
     /** A caller's command in flight. It fails when the leadership is lost. */
@@ -152,6 +154,7 @@ public final class ControllerCore {
     public void onLeaderReady(long term, long nowNanos) {
         renounce();
         activatingTerm = term;
+        confirmation.begin(nowNanos);
         activate();
     }
 
@@ -287,6 +290,7 @@ public final class ControllerCore {
             return new HeartbeatAnswer.Refused(notActive());
         }
         begin(nowNanos);
+        confirmation.observe(activeTerm, nowNanos);
         var now = image.get();
         var ref = heartbeat.broker();
         var refusal = notCurrent(now, ref);
@@ -316,6 +320,9 @@ public final class ControllerCore {
         }
         boolean mayStop = heartbeat.wantShutdown() && liveness.shuttingDown() && shutdown.mayStop(now, ref);
         long wantedIndex = Math.max(begunIndex, fencedIndex.getOrDefault(ref, 0L));
+        if (!confirmation.isConfirmed() && now.brokers().size() > 1) {
+            wantedIndex = Long.MAX_VALUE; // A successor may have fenced the node at any later index.
+        }
         return new HeartbeatAnswer.Accepted(
                 new HeartbeatReply(activeTerm, broker.fenced(), mayStop, wantedIndex, capacity.onHeartbeat(heartbeat)));
     }
@@ -411,6 +418,7 @@ public final class ControllerCore {
             return;
         }
         begin(nowNanos);
+        confirmation.observe(activeTerm, nowNanos);
         var now = image.get();
         fence(dialling.gone(now), GONE);
         fence(liveness.toFence(now, nowNanos, lagNanos), "no heartbeat arrived within the session timeout");

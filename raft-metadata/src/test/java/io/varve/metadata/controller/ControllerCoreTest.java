@@ -200,4 +200,31 @@ class ControllerCoreTest extends ControllerOverLog {
         assertThat(reply.fencedIndex()).isBetween(fencedAt, image.index() - 1);
         assertThat(heartbeat(3).fencedIndex()).isEqualTo(begun);
     }
+
+    @Test
+    void shouldRenewNoLeaseAfterAPauseInWhichItWasReplaced() {
+        lead(1);
+        now += SESSION;
+        term = 2;
+        assertThat(heartbeat(1).fencedIndex()).isEqualTo(Long.MAX_VALUE);
+        applyAll();
+        assertThat(heartbeat(1).fencedIndex()).isEqualTo(Long.MAX_VALUE);
+    }
+
+    @Test
+    void shouldRenewLeasesAgainOnceAnEntryFromAfterTheLastPauseIsCommitted() {
+        lead(1);
+        long begun = image.index();
+        now += SESSION / 2;
+        core.tick(now);
+        now += SESSION / 2;
+        core.tick(now);
+        applyAll();
+        assertThat(heartbeat(2).fencedIndex()).isEqualTo(Long.MAX_VALUE);
+        applyAll();
+        assertThat(heartbeat(2).fencedIndex()).isEqualTo(begun);
+
+        pass(10_000, 1, 2, 3, 4);
+        assertThat(count(NoOp.class)).isEqualTo(2);
+    }
 }
