@@ -44,8 +44,7 @@ class PackagesIT {
         machine.withCommand("sleep", "infinity")
                 .withEnv("VARVE_JAVA_OPTS", NodeProcess.C1_ONLY)
                 // The training of the caches has a time limit, and competes with the containers of other tests.
-                .withCreateContainerCmdModifier(
-                        create -> create.getHostConfig().withCpuShares(8 * 1024))
+                .withCreateContainerCmdModifier(create -> create.getHostConfig().withCpuShares(8 * 1024))
                 .withCopyFileToContainer(
                         MountableFile.forHostPath(ComposeProject.SOURCES.resolve("distribution/target/packages")),
                         "/packages")
