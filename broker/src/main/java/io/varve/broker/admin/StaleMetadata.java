@@ -2,6 +2,7 @@
 package io.varve.broker.admin;
 
 import io.varve.broker.inspection.NodeSurvey;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.ClusterProblem;
 import java.time.Duration;
 import java.util.List;
@@ -11,10 +12,6 @@ import java.util.stream.Collectors;
 /** Reports that a node has no contact with a metadata quorum, and finds the step that restores it. */
 public final class StaleMetadata {
 
-    /** The reason of a node that may be alone with this problem. */
-    public static final String REASON = "METADATA_STALE";
-
-    private static final String NO_QUORUM = "QUORUM_UNAVAILABLE";
     private static final String RECOVERY =
             "stop all nodes, and run `varve node recover-quorum` on %s (docs/operations/recovery.md)";
     private static final long UNKNOWN = -1;
@@ -23,8 +20,7 @@ public final class StaleMetadata {
 
     /** For a response that cannot wait for probes. */
     static ClusterProblem unprobed(int nodeId, Duration age) {
-        return problem(
-                REASON,
+        return HealthReason.METADATA_STALE.finding(
                 "broker=" + nodeId,
                 "node " + nodeId + " has no contact with the metadata quorum, so its metadata " + age(age.toMillis()),
                 age.isZero() ? UNKNOWN : age.toMillis(),
@@ -45,8 +41,7 @@ public final class StaleMetadata {
             return cutOff(self, ageMs);
         }
         if (controller.isPresent()) {
-            return problem(
-                    REASON,
+            return HealthReason.METADATA_STALE.finding(
                     "broker=" + self,
                     "node %d is the active controller, but node %d does not follow it, so the metadata of node %2$d %s"
                             .formatted(controller.get(), self, age(ageMs)),
@@ -58,8 +53,7 @@ public final class StaleMetadata {
         int leader = cluster.quorum().getLeader();
         boolean refused = survey.isRefused(leader);
         if (leader != 0 && leader != self && !refused && !survey.reports().containsKey(leader)) {
-            return problem(
-                    REASON,
+            return HealthReason.METADATA_STALE.finding(
                     "broker=" + self,
                     ("node %d considers node %d the leader of the metadata quorum, but gets no response from"
                                     + " it (%s), so its metadata %s")
@@ -78,8 +72,7 @@ public final class StaleMetadata {
                 .map(voter -> "; voter " + voter + " " + state(survey, voter))
                 .collect(Collectors.joining());
         String consequence = cluster.reachesNoPeer() ? "" : ", and no leader can be elected";
-        return problem(
-                NO_QUORUM,
+        return HealthReason.QUORUM_UNAVAILABLE.finding(
                 "",
                 "node %d finds no leader of the metadata quorum, so its metadata %s%s%s"
                         .formatted(self, age(ageMs), consequence, voters),
@@ -89,8 +82,7 @@ public final class StaleMetadata {
     }
 
     private static ClusterProblem cutOff(int self, long ageMs) {
-        return problem(
-                REASON,
+        return HealthReason.METADATA_STALE.finding(
                 "broker=" + self,
                 "node %d is stalled or cut off from the controller, so its metadata %s".formatted(self, age(ageMs)),
                 ageMs,
@@ -179,17 +171,5 @@ public final class StaleMetadata {
                 .filter(voter -> !cluster.survey().hasLostDisk(voter))
                 .sorted()
                 .toList();
-    }
-
-    private static ClusterProblem problem(
-            String reason, String subject, String message, long ageMs, int affected, String next) {
-        return ClusterProblem.newBuilder()
-                .setReason(reason)
-                .setSubject(subject)
-                .setMessage(message)
-                .setSinceMs(ageMs)
-                .setAffectedPartitions(affected)
-                .setNextStep(next)
-                .build();
     }
 }

@@ -5,6 +5,7 @@ import io.varve.metadata.image.DataLoss;
 import io.varve.metadata.image.LossEstimate;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.ClusterProblem;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -15,7 +16,6 @@ import java.util.stream.Stream;
 
 /** Reports the unclean elections and abandoned ranges that no operator has acknowledged. */
 final class DataLossNotices {
-    private static final String REASON = "DATA_LOSS";
 
     /** Further partitions share one notice. */
     private static final int MAX_LISTED = 5;
@@ -104,8 +104,7 @@ final class DataLossNotices {
                     ? abandoned + "; the first is " + loss.firstOffsetAtRisk()
                     : message + "; " + abandoned;
         }
-        return HealthCheck.problem(
-                REASON,
+        return HealthReason.DATA_LOSS.finding(
                 "topic=" + topic.name(),
                 message,
                 age(notice.timeMillis(), nowMillis),
@@ -121,8 +120,7 @@ final class DataLossNotices {
                 .mapToLong(entry -> entry.notice().timeMillis())
                 .max()
                 .orElse(0);
-        return HealthCheck.problem(
-                REASON,
+        return HealthReason.DATA_LOSS.finding(
                 "",
                 rest.size() + " more partitions had unclean elections" + (anyAbandoned ? " or abandoned offsets" : "")
                         + ": acknowledged records may be lost"

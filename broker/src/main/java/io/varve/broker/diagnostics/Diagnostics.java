@@ -261,10 +261,7 @@ public final class Diagnostics {
     }
 
     private static ExplainResponse withTransactions(ExplainResponse explained, List<ClusterProblem> found) {
-        ExplainResponse.Builder response = explained.toBuilder();
-        found.stream().filter(TransactionExplanations::isNotice).forEach(response::addNotices);
-        found.stream().filter(one -> !TransactionExplanations.isNotice(one)).forEach(response::addProblems);
-        return response.build();
+        return merged(explained, new FindingList().addAll(found).explain(""));
     }
 
     /** Groups and queues share their names. A queue without configs is recognized only when there is no such consumer group. */

@@ -15,6 +15,7 @@ import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.image.SlowReplicas;
 import io.varve.metadata.image.TopicImage;
+import io.varve.proto.HealthReason;
 import io.varve.proto.internal.v1.LinkFailure;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribeClusterResponse;
@@ -110,8 +111,7 @@ final class Explanations {
         int behind = NodeListings.count(image, p -> p.outOfSync().contains(node));
         return behind == 0
                 ? Optional.empty()
-                : Optional.of(HealthCheck.problem(
-                        "UNDER_REPLICATED",
+                : Optional.of(HealthReason.UNDER_REPLICATED.finding(
                         "broker=" + node,
                         behind + " replicas of node " + node + " are out of sync",
                         UNKNOWN,
@@ -232,20 +232,18 @@ final class Explanations {
 
     private ClusterProblem fullLeader(String topic, List<PartitionImage> partitions, int leader) {
         int led = (int) partitions.stream().filter(p -> p.leader() == leader).count();
-        return HealthCheck.problem(
-                "DISK_FULL",
+        return HealthReason.DISK_FULL.finding(
                 "broker=" + leader,
                 "%d partitions of %s reject appends, because the disk of their leader, node %d, is full"
                         .formatted(led, topic, leader),
                 UNKNOWN,
                 led,
-                NextSteps.FREE_SPACE);
+                HealthReason.DISK_FULL.advice(leader));
     }
 
     private ClusterProblem offline(TopicImage topic, PartitionImage p) {
         String label = topic.name() + ":" + p.partition();
-        return HealthCheck.problem(
-                "LEADER_NOT_AVAILABLE",
+        return HealthReason.LEADER_NOT_AVAILABLE.finding(
                 "partition=" + label,
                 label + (cluster.reachesNoPeer() ? " may be offline" : " can neither be read nor written")
                         + ", because "
@@ -271,8 +269,8 @@ final class Explanations {
         if (cluster.isStale()) { // The ISR cannot change.
             steps = NextSteps.whileStale(cluster) + "; until then its committed records can be read";
         }
-        return HealthCheck.problem(
-                refuses ? "NOT_ENOUGH_REPLICAS" : "UNDER_REPLICATED",
+        HealthReason reason = refuses ? HealthReason.NOT_ENOUGH_REPLICAS : HealthReason.UNDER_REPLICATED;
+        return reason.finding(
                 "partition=" + label,
                 label + " has " + inSync + " replicas in sync"
                         + (refuses
@@ -304,7 +302,7 @@ final class Explanations {
                     NextSteps.forLink(p.leader(), node, link.get()));
         }
         if (isDiskFull(node)) {
-            return new Lag("the disk of " + name + " is full", NextSteps.FREE_SPACE);
+            return new Lag("the disk of " + name + " is full", HealthReason.DISK_FULL.advice(node));
         }
         String check = watch(topic.name() + ":" + p.partition()) + "; if nothing changes, see the logs of nodes "
                 + p.leader() + " and " + node;
@@ -397,8 +395,7 @@ final class Explanations {
     private static ClusterProblem moving(MetadataImage image, TopicImage topic, PartitionImage p) {
         var move = p.move().orElseThrow();
         String label = topic.name() + ":" + p.partition();
-        return HealthCheck.problem(
-                "REASSIGNMENT",
+        return HealthReason.REASSIGNMENT.finding(
                 "partition=" + label,
                 label + " is being reassigned from nodes " + WaitReasons.nodes(move.from()) + " to nodes "
                         + WaitReasons.nodes(move.to()) + "; waiting for " + WaitReasons.ofMove(image, p),

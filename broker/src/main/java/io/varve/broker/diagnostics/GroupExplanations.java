@@ -7,6 +7,7 @@ import io.varve.group.EvictionText;
 import io.varve.group.StreamMembers;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.ErrorReasons;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.EvictionCause;
 import io.varve.proto.v1.ExplainResponse;
@@ -44,27 +45,25 @@ final class GroupExplanations {
         String name = "group " + group.getGroup();
         String state =
                 group.getState().name().substring("GROUP_STATE_".length()).toLowerCase(Locale.ROOT);
-        return ExplainResponse.newBuilder()
-                .setSummary("%s is %s: %d members, %d partitions, a lag of %d records"
-                        .formatted(name, state, group.getMembersCount(), group.getOffsetsCount(), lag))
-                .addAllProblems(problems(name, group, lag, oldestMs))
-                .addAllNotices(OffsetNotices.of(OffsetRisk.find(group, image), image))
-                .addAllNotices(notices(name, group))
-                .build();
+        return new FindingList()
+                .addAll(problems(name, group, lag, oldestMs))
+                .addAll(OffsetNotices.of(OffsetRisk.find(group, image), image))
+                .addAll(notices(name, group))
+                .explain("%s is %s: %d members, %d partitions, a lag of %d records"
+                        .formatted(name, state, group.getMembersCount(), group.getOffsetsCount(), lag));
     }
 
     /** @param group has the error that its coordinator could not be asked */
     static ExplainResponse withoutCoordinator(GroupDescription group) {
-        return ExplainResponse.newBuilder()
-                .setSummary("group " + group.getGroup() + " cannot be described")
-                .addProblems(problem(
+        return new FindingList()
+                .add(problem(
                         group,
-                        "COORDINATOR_NOT_AVAILABLE",
+                        HealthReason.COORDINATOR_NOT_AVAILABLE,
                         "its members can neither join nor commit offsets: "
                                 + group.getError().getMessage(),
                         UNKNOWN,
                         "`varve cluster health`"))
-                .build();
+                .explain("group " + group.getGroup() + " cannot be described");
     }
 
     private static List<ClusterProblem> problems(String name, GroupDescription group, long lag, long oldestMs) {
@@ -72,7 +71,7 @@ final class GroupExplanations {
         if (group.getMembersCount() == 0 && lag > 0) {
             problems.add(problem(
                     group,
-                    "GROUP_WITHOUT_MEMBERS",
+                    HealthReason.GROUP_WITHOUT_MEMBERS,
                     name + " has no members and a lag of " + lag + " records",
                     oldestMs,
                     wasTooSlow(group.getLastEviction())
@@ -83,12 +82,11 @@ final class GroupExplanations {
         group.getOffsetsList().stream()
                 .filter(GroupOffset::hasError)
                 .max(Comparator.comparing(at -> at.getError().getMessage()))
-                .ifPresent(at -> problems.add(problem(
-                        group,
+                .ifPresent(at -> problems.add(FindingList.of(
                         ErrorReasons.name(at.getError().getReason()),
+                        "group=" + group.getGroup(),
                         name + " cannot read " + at.getTopic() + ":" + at.getPartition() + ": "
                                 + at.getError().getMessage(),
-                        UNKNOWN,
                         "`varve why " + at.getTopic() + ":" + at.getPartition() + "`")));
         return problems;
     }
@@ -103,7 +101,7 @@ final class GroupExplanations {
             MemberEviction eviction = group.getLastEviction();
             notices.add(problem(
                     group,
-                    "MEMBER_EVICTED",
+                    HealthReason.MEMBER_EVICTED,
                     EvictionText.message(group.getGroup(), eviction)
                             + (eviction.getCount() > 1 ? " (the latest of " + eviction.getCount() + " evictions)" : ""),
                     eviction.getAgeMs(),
@@ -115,7 +113,7 @@ final class GroupExplanations {
                     .findFirst()
                     .ifPresent(member -> notices.add(problem(
                             group,
-                            "GROUP_RECONCILING",
+                            HealthReason.GROUP_RECONCILING,
                             name + " is waiting for " + label(member)
                                     + " to release partitions that are assigned to other members",
                             UNKNOWN,
@@ -127,7 +125,7 @@ final class GroupExplanations {
         if (idle > 0) {
             notices.add(problem(
                     group,
-                    "MEMBERS_WITHOUT_PARTITIONS",
+                    HealthReason.MEMBERS_WITHOUT_PARTITIONS,
                     idle + " of " + group.getMembersCount() + " members of " + name
                             + " have no partition assigned: there are only " + group.getOffsetsCount() + " partitions",
                     UNKNOWN,
@@ -149,7 +147,7 @@ final class GroupExplanations {
     }
 
     private static ClusterProblem problem(
-            GroupDescription group, String reason, String message, long sinceMs, String next) {
-        return HealthCheck.problem(reason, "group=" + group.getGroup(), message, sinceMs, 0, next);
+            GroupDescription group, HealthReason reason, String message, long sinceMs, String next) {
+        return reason.finding("group=" + group.getGroup(), message, sinceMs, 0, next);
     }
 }

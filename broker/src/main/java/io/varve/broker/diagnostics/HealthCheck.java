@@ -15,6 +15,7 @@ import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.image.SlowReplicas;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.machine.FeatureLevels;
+import io.varve.proto.HealthReason;
 import io.varve.proto.internal.v1.InspectDiskResponse;
 import io.varve.proto.internal.v1.LinkFailure;
 import io.varve.proto.v1.ClusterProblem;
@@ -94,34 +95,34 @@ final class HealthCheck {
         image.topics().all().forEach(this::count);
         Map<Integer, ClusterProblem> stalls = StallProblems.of(cluster);
         quorumProblems(quorum, stalls.keySet());
-        answer.addAllProblems(stalls.values());
-        StallProblems.unconfirmed(cluster).ifPresent(answer::addProblems);
+        stalls.values().forEach(this::add);
+        StallProblems.unconfirmed(cluster).ifPresent(this::add);
         down.stream()
                 .filter(broker -> broker.fenced() || !cluster.reachesNoPeer())
                 .forEach(this::nodeProblem);
         survey.reports().forEach((node, report) -> diskProblem(node, report.getDisk()));
-        answer.addAllProblems(MemoryProblems.of(cluster, node -> true));
+        MemoryProblems.of(cluster, node -> true).forEach(this::add);
         answer.addAllNotices(NodeProblems.refusals(cluster));
         answer.getAliveNodesList().forEach(this::linkProblem);
         answer.getAliveNodesList().stream()
                 .filter(node -> !survey.isServing(node) && !stalls.containsKey(node) && !cluster.isStale())
-                .forEach(node -> answer.addProblems(StallProblems.unreported(cluster, node)));
+                .forEach(node -> add(StallProblems.unreported(cluster, node)));
         image.brokers().values().stream()
                 .filter(b -> !image.damagedReplicas(b.id()).isEmpty())
                 .forEach(this::damageProblem);
-        answer.addAllProblems(HoleProblems.of(cluster));
+        HoleProblems.of(cluster).forEach(this::add);
         SlowNodeProblems.of(cluster, () -> image.topics().all().stream().flatMap(topic -> topic.partitions().stream()))
-                .forEach(answer::addProblems);
+                .forEach(this::add);
         if (!cluster.reachesNoPeer()) {
             partitionProblems();
         }
         listenerNotices();
         Set<Integer> voters = voters(quorum).map(QuorumMember::getNodeId).collect(Collectors.toSet());
         int common = FeatureLevels.common(image, voters);
-        answer.addAllNotices(DataLossNotices.of(image, cluster.nowMillis()));
-        answer.addAllNotices(TieringProblems.notices(image));
-        answer.addAllNotices(PendingChangeNotices.of(image, common));
-        PendingChangeNotices.ofRecoveredQuorum(image, voters).ifPresent(answer::addNotices);
+        DataLossNotices.of(image, cluster.nowMillis()).forEach(this::add);
+        TieringProblems.notices(image).forEach(this::add);
+        PendingChangeNotices.of(image, common).forEach(this::add);
+        PendingChangeNotices.ofRecoveredQuorum(image, voters).ifPresent(this::add);
         survey.reports()
                 .forEach((node, report) -> report.getProblemsList().forEach(problem -> reported(node, problem)));
         return answer.setClusterId(clusterId)
@@ -137,17 +138,16 @@ final class HealthCheck {
     }
 
     private void reported(int node, ClusterProblem problem) {
-        if (NodeProblems.isNotice(problem)) {
-            answer.addNotices(problem);
-        } else if (NodeProblems.isLostDisk(problem) && cluster.isStale()) { // Only a quorum can replace a voter.
-            answer.addProblems(problem.toBuilder()
+        if (HealthReason.DISK_LOST.matches(problem) && cluster.isStale()) { // Only a quorum can replace a voter.
+            add(problem.toBuilder()
                     .setMessage("node " + node + " is a voter of the metadata quorum and has lost its disk")
                     .setNextStep(
                             StaleMetadata.needsRecovery(cluster)
                                     ? StaleMetadata.nextStep(cluster)
-                                    : "restore the quorum first, then " + problem.getNextStep()));
+                                    : "restore the quorum first, then " + problem.getNextStep())
+                    .build());
         } else {
-            answer.addProblems(problem);
+            add(problem);
         }
     }
 
@@ -209,7 +209,8 @@ final class HealthCheck {
     private void quorumProblems(DescribeQuorumResponse quorum, Set<Integer> stalled) {
         if (cluster.isStale()) {
             ClusterProblem stale = cluster.staleMetadata();
-            answer.setStaleMetadata(stale).addProblems(stale);
+            answer.setStaleMetadata(stale);
+            add(stale);
             return;
         }
         for (QuorumMember member : quorum.getMembersList()) {
@@ -217,8 +218,8 @@ final class HealthCheck {
                     || stalled.contains(member.getNodeId())
                     || survey.cannotWriteAsVoter(member.getNodeId());
             if (member.getState() == QuorumMemberState.QUORUM_MEMBER_STATE_UNREACHABLE && !isReported) {
-                addProblem(
-                        "VOTER_UNREACHABLE",
+                add(
+                        HealthReason.VOTER_UNREACHABLE,
                         "broker=" + member.getNodeId(),
                         "node " + member.getNodeId() + " does not answer the leader of the metadata quorum",
                         member.getLastContactMs(),
@@ -232,14 +233,14 @@ final class HealthCheck {
     private void nodeProblem(BrokerImage broker) {
         int id = broker.id();
         InspectDiskResponse report = survey.report(id);
-        String reason = "BROKER_DOWN";
+        HealthReason reason = HealthReason.BROKER_DOWN;
         String what;
         String next;
         if (!report.getStarting().isEmpty()) {
             what = " is running, but has not finished starting: " + report.getStarting();
             next = cluster.isStale() ? NextSteps.whileStale(cluster) : NextSteps.AWAIT_START;
         } else if (broker.liveness().directoryOffline()) {
-            reason = "KAFKA_STORAGE_ERROR";
+            reason = HealthReason.KAFKA_STORAGE_ERROR;
             what = " took its storage directory offline after a failure"
                     + (report.hasDisk() ? "; " + report.getDisk().getMessage() : "");
             next = "repair or replace its disk, then start it again";
@@ -262,7 +263,7 @@ final class HealthCheck {
             next = NextSteps.forSilentNode(id, error);
         }
         long sinceMs = fenced.of(id).map(Duration::toMillis).orElse(UNKNOWN);
-        addProblem(reason, "broker=" + id, "node " + id + what, sinceMs, replicasOfFenced.getOrDefault(id, 0), next);
+        add(reason, "broker=" + id, "node " + id + what, sinceMs, replicasOfFenced.getOrDefault(id, 0), next);
     }
 
     /** Reports the links that fail to reach a live node: as a problem if they keep replicas out of sync, otherwise as a notice. */
@@ -280,8 +281,7 @@ final class HealthCheck {
                 failures.entrySet(),
                 Comparator.comparingLong(link -> link.getValue().getDownMs()));
         LinkFailure link = oldest.getValue();
-        ClusterProblem problem = problem(
-                "LINK_DOWN",
+        ClusterProblem problem = HealthReason.LINK_DOWN.finding(
                 "broker=" + node,
                 "%s cannot replicate to node %d: %s"
                         .formatted(WaitReasons.named(failures.keySet()), node, link.getError()),
@@ -289,7 +289,7 @@ final class HealthCheck {
                 affected,
                 NextSteps.forLink(oldest.getKey(), node, link));
         if (affected > 0) {
-            answer.addProblems(problem);
+            add(problem);
         } else if (link.getDownMs() >= LINK_NOTICE_MILLIS) {
             answer.addNotices(problem);
         }
@@ -301,13 +301,14 @@ final class HealthCheck {
             return;
         }
         int replicas = NodeListings.count(image, p -> p.replicas().contains(node));
-        addProblem(
-                full ? "DISK_FULL" : "DISK_NEARLY_FULL",
+        HealthReason reason = full ? HealthReason.DISK_FULL : HealthReason.DISK_NEARLY_FULL;
+        add(
+                reason,
                 "broker=" + node,
                 disk.getMessage(),
                 UNKNOWN,
                 replicas,
-                NextSteps.FREE_SPACE
+                reason.advice(node)
                         + (full ? "; appends are refused until then" : "; producers are throttled until then"));
     }
 
@@ -319,8 +320,8 @@ final class HealthCheck {
                         image.topics().find(id).filter(p -> !p.hasLeader()).isPresent())
                 .count();
         int all = damaged.size();
-        addProblem(
-                "REPLICA_DAMAGED",
+        add(
+                HealthReason.REPLICA_DAMAGED,
                 "broker=" + broker.id(),
                 "node " + broker.id() + " has " + all + " damaged replicas"
                         + (alone == 0 ? "" : ", " + alone + " of them in partitions that have no leader"),
@@ -341,8 +342,8 @@ final class HealthCheck {
                 .max()
                 .orElse(UNKNOWN);
         if (counts.getOffline() > 0) {
-            addProblem(
-                    "LEADER_NOT_AVAILABLE",
+            add(
+                    HealthReason.LEADER_NOT_AVAILABLE,
                     "",
                     partitionsHave(counts.getOffline()) + " no leader and can neither be read nor written",
                     since,
@@ -350,8 +351,8 @@ final class HealthCheck {
                     cluster.isStale() ? offlineStep : offlineStep + "; `varve partition list --offline` lists them");
         }
         if (counts.getUnderMinIsr() > 0) {
-            addProblem(
-                    "NOT_ENOUGH_REPLICAS",
+            add(
+                    HealthReason.NOT_ENOUGH_REPLICAS,
                     "",
                     partitionsHave(counts.getUnderMinIsr()) + " fewer in-sync replicas than min.insync.replicas",
                     since,
@@ -359,8 +360,8 @@ final class HealthCheck {
                     "writes with acks=all are blocked; " + replicaStep("--under-min-isr"));
         }
         if (lagging > 0) {
-            addProblem(
-                    "UNDER_REPLICATED",
+            add(
+                    HealthReason.UNDER_REPLICATED,
                     "",
                     partitionsHave(lagging) + " replicas that are out of sync",
                     since,
@@ -392,8 +393,7 @@ final class HealthCheck {
         for (String listener : listeners) {
             alive.stream()
                     .filter(broker -> broker.endpoint(listener).isEmpty())
-                    .forEach(broker -> answer.addNotices(problem(
-                            "LISTENER_MISSING",
+                    .forEach(broker -> add(HealthReason.LISTENER_MISSING.finding(
                             "broker=" + broker.id(),
                             ("node %d has no listener %s, although other nodes do: clients of that listener cannot"
                                             + " reach the partitions that this node leads")
@@ -405,19 +405,15 @@ final class HealthCheck {
         }
     }
 
-    private void addProblem(String reason, String subject, String message, long sinceMs, int affected, String next) {
-        answer.addProblems(problem(reason, subject, message, sinceMs, affected, next));
+    private void add(HealthReason reason, String subject, String message, long sinceMs, int affected, String next) {
+        add(reason.finding(subject, message, sinceMs, affected, next));
     }
 
-    static ClusterProblem problem(
-            String reason, String subject, String message, long sinceMs, int affected, String next) {
-        return ClusterProblem.newBuilder()
-                .setReason(reason)
-                .setSubject(subject)
-                .setMessage(message)
-                .setSinceMs(sinceMs)
-                .setAffectedPartitions(affected)
-                .setNextStep(next)
-                .build();
+    private void add(ClusterProblem finding) {
+        if (HealthReason.severityOf(finding).makesUnhealthy()) {
+            answer.addProblems(finding);
+        } else {
+            answer.addNotices(finding);
+        }
     }
 }

@@ -7,6 +7,7 @@ import io.varve.broker.queue.hold.HeldPartitions;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
+import io.varve.proto.HealthReason;
 import io.varve.proto.ShellWord;
 import io.varve.proto.internal.v1.DescribeQueueHoldsRequest;
 import io.varve.proto.internal.v1.DescribeQueueHoldsResponse;
@@ -121,43 +122,42 @@ public final class HoldNotices implements Diagnostics.Source {
         return queue.getPartitionsList().stream()
                 .filter(one -> !one.getOpen() && one.getOldestAgeMs() >= DAY.toMillis())
                 .max(Comparator.comparing(QueuePartitionDescription::getOldestAgeMs))
-                .map(one -> ClusterProblem.newBuilder()
-                        .setReason("QUEUE_WITHOUT_WORKERS")
-                        .setSubject("queue=" + queue.getQueue())
-                        .setMessage("queue " + queue.getQueue() + " has no workers, and a record of topic "
-                                + one.getTopic() + " has waited for more than a day")
-                        .setSinceMs(one.getOldestAgeMs())
-                        .setNextStep(HeldPartitions.remedy(queue.getQueue()))
-                        .build());
+                .map(one -> HealthReason.QUEUE_WITHOUT_WORKERS.finding(
+                        "queue=" + queue.getQueue(),
+                        "queue " + queue.getQueue() + " has no workers, and a record of topic " + one.getTopic()
+                                + " has waited for more than a day",
+                        one.getOldestAgeMs(),
+                        0,
+                        HeldPartitions.remedy(queue.getQueue())));
     }
 
     private Stream<ClusterProblem> notices(QueueHold hold) {
         String queue = hold.getQueue();
-        var notice = ClusterProblem.newBuilder().setSubject("queue=" + queue).setSinceMs(-1);
         Stream.Builder<ClusterProblem> found = Stream.builder();
         if (hold.getHeldRecords() > 0) {
             boolean refuses = hold.getRefusingPartitions() > 0;
-            found.add(notice.clone()
-                    .setReason(refuses ? "QUEUE_BLOCKS_WRITES" : "QUEUE_HOLDS_RETENTION")
-                    .setMessage("topic %s keeps %s past retention.ms for queue %s, and %s"
+            HealthReason reason = refuses ? HealthReason.QUEUE_BLOCKS_WRITES : HealthReason.QUEUE_HOLDS_RETENTION;
+            found.add(reason.finding(
+                    "queue=" + queue,
+                    "topic %s keeps %s past retention.ms for queue %s, and %s"
                             .formatted(
                                     hold.getTopic(),
                                     records(hold.getHeldRecords()),
                                     queue,
                                     refuses
                                             ? "refuses writes because a disk is nearly full"
-                                            : "grows until the queue has finished its oldest"))
-                    .setAffectedPartitions(hold.getRefusingPartitions())
-                    .setNextStep(HeldPartitions.remedy(queue))
-                    .build());
+                                            : "grows until the queue has finished its oldest"),
+                    -1,
+                    hold.getRefusingPartitions(),
+                    HeldPartitions.remedy(queue)));
         }
         if (hold.getLostRecords() > 0 && isRecent(hold)) {
-            found.add(notice.setReason("QUEUE_RECORDS_EXPIRED")
-                    .setMessage("a trim or retention has deleted at least %s of topic %s that queue %s had not finished"
-                            .formatted(records(hold.getLostRecords()), hold.getTopic(), queue))
-                    .setNextStep("produce the jobs again if they are needed; `varve why "
-                            + ShellWord.of("queue/" + queue) + "` shows why the queue is behind")
-                    .build());
+            found.add(HealthReason.QUEUE_RECORDS_EXPIRED.finding(
+                    "queue=" + queue,
+                    "a trim or retention has deleted at least %s of topic %s that queue %s had not finished"
+                            .formatted(records(hold.getLostRecords()), hold.getTopic(), queue),
+                    "produce the jobs again if they are needed; `varve why " + ShellWord.of("queue/" + queue)
+                            + "` shows why the queue is behind"));
         }
         return found.build();
     }

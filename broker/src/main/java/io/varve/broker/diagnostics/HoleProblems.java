@@ -5,6 +5,7 @@ import io.varve.broker.admin.ClusterSnapshot;
 import io.varve.broker.admin.WaitReasons;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
+import io.varve.proto.HealthReason;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.ReplicaHole;
 import io.varve.proto.v1.ClusterProblem;
@@ -23,9 +24,6 @@ public final class HoleProblems {
 
     /** The most holes in the report of one node. */
     public static final int MAX_REPORTED = 1000;
-
-    private static final String HOLE = "REPLICA_HOLE";
-    private static final String NO_COPY = "NO_INTACT_COPY";
 
     /** The further replicas of a node share one problem. */
     private static final int MAX_LISTED = 5;
@@ -93,8 +91,10 @@ public final class HoleProblems {
         all.stream().limit(maxListed).forEach(damage -> problems.add(problem(image, node, damage)));
         int more = all.size() - problems.size();
         if (more > 0 || reported.size() >= MAX_REPORTED) {
-            problems.add(HealthCheck.problem(
-                    more > 0 && lacksCopy(all.get(maxListed).worst()) ? NO_COPY : HOLE,
+            HealthReason reason = more > 0 && lacksCopy(all.get(maxListed).worst())
+                    ? HealthReason.NO_INTACT_COPY
+                    : HealthReason.REPLICA_HOLE;
+            problems.add(reason.finding(
                     "broker=" + node,
                     reported.size() >= MAX_REPORTED
                             ? "node " + node + " has at least " + MAX_REPORTED + " holes, so not all are listed"
@@ -115,10 +115,10 @@ public final class HoleProblems {
                         damage.replica(),
                         hole.getDetail(),
                         damage.holes() == 1 ? "" : ", one of " + damage.holes() + " holes in that replica");
-        String reason = HOLE;
+        HealthReason reason = HealthReason.REPLICA_HOLE;
         String next;
         if (lacksCopy(hole)) {
-            reason = NO_COPY;
+            reason = HealthReason.NO_INTACT_COPY;
             List<Integer> unreachable = hole.getUnreachableNodesList();
             String accept = "`varve partition accept-loss " + damage.replica() + "` abandons the range";
             message += "no " + (unreachable.isEmpty() ? "" : "reachable ") + "replica has a usable copy of "
@@ -131,7 +131,7 @@ public final class HoleProblems {
             message += "it is fetching an intact copy";
             next = "no action is needed if this ends within a minute; otherwise see the log of node " + node;
         }
-        return HealthCheck.problem(reason, "broker=" + node, message, -1, 1, next);
+        return reason.finding("broker=" + node, message, -1, 1, next);
     }
 
     private static String range(ReplicaHole hole, long endOffset) {

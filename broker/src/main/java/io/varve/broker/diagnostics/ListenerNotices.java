@@ -5,6 +5,7 @@ import io.varve.broker.admin.WaitReasons;
 import io.varve.broker.error.Futures;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.ConfigValue;
 import java.util.ArrayList;
@@ -66,13 +67,10 @@ final class ListenerNotices {
     }
 
     private static ClusterProblem notice(int node, String protocol, Set<Integer> serving) {
-        return HealthCheck.problem(
-                "LISTENER_MISSING",
+        return HealthReason.LISTENER_MISSING.finding(
                 "broker=" + node,
                 "node %d has no %s listener, unlike %s, so clients of that protocol cannot connect to it"
                         .formatted(node, protocol, WaitReasons.named(serving)),
-                -1,
-                0,
                 "add the listener to the node's settings and restart it; under Compose, keep the features in .env"
                         + " (docs/containers.md#optional-features)");
     }

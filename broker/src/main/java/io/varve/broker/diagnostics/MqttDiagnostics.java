@@ -14,6 +14,7 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MqttRoute;
 import io.varve.mqttcoordinator.MqttNode;
 import io.varve.mqttcoordinator.link.MqttView;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribeMqttSessionRequest;
 import io.varve.proto.v1.DescribeMqttSessionResponse;
@@ -92,38 +93,35 @@ record MqttDiagnostics(
     }
 
     private static ExplainResponse unused(MetadataImage image) {
-        ExplainResponse.Builder response = ExplainResponse.newBuilder().setSummary("MQTT is not in use");
-        MqttFindings.setup(image).ifPresent(response::addProblems);
-        return response.addAllProblems(
+        FindingList findings = new FindingList();
+        MqttFindings.setup(image).ifPresent(findings::add);
+        return findings.addAll(
                         MqttFindings.withoutTopic(image, image.mqttRoutes().list()))
-                .addNotices(MqttFindings.finding(
-                        "MQTT_NOT_USED",
+                .add(HealthReason.MQTT_NOT_USED.finding(
                         "",
                         "no MQTT client has connected to this cluster yet",
                         "connect one to a node that has a listener with `protocol: mqtt` or `protocol: mqtt-ws`"))
-                .build();
+                .explain("MQTT is not in use");
     }
 
     private CompletableFuture<ExplainResponse> explainService(Caller caller, MetadataImage image, Duration timeout) {
         List<MqttRoute> routes = image.mqttRoutes().list();
         var described = describeShards(timeout);
         return described.thenCombine(findings(caller, image, described, timeout), (all, found) -> {
-            ExplainResponse.Builder response = ExplainResponse.newBuilder();
-            MqttFindings.setup(image).ifPresent(response::addProblems);
-            response.addAllProblems(MqttFindings.unwritableTopics(image, routes))
-                    .addAllProblems(found);
-            MqttFindings.lagging(all).ifPresent(response::addProblems);
-            return response.setSummary("MQTT has %s, %s, %s, %s and %s%s"
-                            .formatted(
-                                    count(routes.size(), "route"),
-                                    total(all, MqttShardDescription::getConnected, "connected client"),
-                                    total(all, MqttShardDescription::getSessions, "session"),
-                                    total(all, MqttShardDescription::getSubscriptions, "subscription"),
-                                    total(all, MqttShardDescription::getRetained, "retained message"),
-                                    all.stream().anyMatch(MqttShardDescription::hasError)
-                                            ? " in the shards that answered"
-                                            : ""))
-                    .build();
+            FindingList findings = new FindingList();
+            MqttFindings.setup(image).ifPresent(findings::add);
+            findings.addAll(MqttFindings.unwritableTopics(image, routes)).addAll(found);
+            MqttFindings.lagging(all).ifPresent(findings::add);
+            return findings.explain("MQTT has %s, %s, %s, %s and %s%s"
+                    .formatted(
+                            count(routes.size(), "route"),
+                            total(all, MqttShardDescription::getConnected, "connected client"),
+                            total(all, MqttShardDescription::getSessions, "session"),
+                            total(all, MqttShardDescription::getSubscriptions, "subscription"),
+                            total(all, MqttShardDescription::getRetained, "retained message"),
+                            all.stream().anyMatch(MqttShardDescription::hasError)
+                                    ? " in the shards that answered"
+                                    : ""));
         });
     }
 
@@ -162,13 +160,12 @@ record MqttDiagnostics(
             throw new BrokerException(error);
         }
         MqttView view = MqttViews.of(image);
-        return ExplainResponse.newBuilder()
-                .setSummary(MqttFindings.session(clientId) + " cannot be described")
-                .addProblems(MqttFindings.unavailable(
+        return new FindingList()
+                .add(MqttFindings.unavailable(
                         "its session has no coordinator",
                         error.getMessage(),
                         view.leader(view.shardOf(clientId)).nodeId()))
-                .build();
+                .explain(MqttFindings.session(clientId) + " cannot be described");
     }
 
     /** A shard that has not answered after half of the timeout is described with an error. */

@@ -9,6 +9,7 @@ import io.varve.metadata.image.MqttRoute;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.mqttcoordinator.MqttNode;
+import io.varve.proto.HealthReason;
 import io.varve.proto.MqttFilters;
 import io.varve.proto.ShellWord;
 import io.varve.proto.v1.ClusterProblem;
@@ -47,8 +48,7 @@ final class MqttFindings {
     /** Returns why the cluster cannot serve any client, if it cannot. */
     static Optional<ClusterProblem> setup(MetadataImage image) {
         if (MqttSetup.awaitsCopy(image)) {
-            return Optional.of(finding(
-                    "MQTT_AWAITS_COPY",
+            return Optional.of(HealthReason.MQTT_AWAITS_COPY.finding(
                     "",
                     "MQTT clients are refused while a restore or a link may still bring their sessions",
                     "finish `varve remote restore --cluster --execute`, or promote the link"));
@@ -58,8 +58,7 @@ final class MqttFindings {
                 !isInitialized && image.topic(MqttSetup.DEFAULT_TOPIC).isEmpty();
         return getsDefault || !image.mqttRoutes().list().isEmpty()
                 ? Optional.empty()
-                : Optional.of(finding(
-                        "MQTT_NO_ROUTE",
+                : Optional.of(HealthReason.MQTT_NO_ROUTE.finding(
                         "",
                         isInitialized
                                 ? "there is no MQTT route, so every publish is refused"
@@ -89,8 +88,7 @@ final class MqttFindings {
     private static ClusterProblem withoutTopic(MqttRoute route, boolean isRecreated) {
         String topic = route.topicName();
         String filter = argument(route.filter(), "FILTER");
-        return finding(
-                "MQTT_ROUTE_WITHOUT_TOPIC",
+        return HealthReason.MQTT_ROUTE_WITHOUT_TOPIC.finding(
                 "topic=" + topic,
                 "the MQTT route %s carries no messages, because its topic %s was deleted%s"
                         .formatted(
@@ -113,8 +111,7 @@ final class MqttFindings {
         return Stream.concat(image.topic(MqttNode.STATE_TOPIC).stream(), routed)
                 .filter(topic -> topic.partitions().stream().anyMatch(MqttFindings::isUnwritable))
                 .limit(NAMED_MAX)
-                .map(topic -> finding(
-                        "MQTT_TOPIC_UNAVAILABLE",
+                .map(topic -> HealthReason.MQTT_TOPIC_UNAVAILABLE.finding(
                         "topic=" + topic.name(),
                         "topic %s lacks a leader or enough in-sync replicas in %d of its %d partitions, so MQTT %s wait or fail"
                                 .formatted(
@@ -151,8 +148,7 @@ final class MqttFindings {
 
     /** @param leader the leader of the shard's partition; 0 or less if there is none */
     static ClusterProblem unavailable(String effect, String cause, int leader) {
-        return finding(
-                "MQTT_SHARD_UNAVAILABLE",
+        return HealthReason.MQTT_SHARD_UNAVAILABLE.finding(
                 "topic=" + MqttNode.STATE_TOPIC,
                 effect + ": " + cause,
                 leader <= 0
@@ -165,8 +161,7 @@ final class MqttFindings {
         return shards.stream()
                 .filter(shard -> shard.getDispatchLagMs() >= DELAY_MIN_MILLIS)
                 .max(Comparator.comparingLong(MqttShardDescription::getDispatchLagMs))
-                .map(shard -> finding(
-                        "MQTT_DELIVERY_BEHIND",
+                .map(shard -> HealthReason.MQTT_DELIVERY_BEHIND.finding(
                         "topic=" + MqttNode.STATE_TOPIC,
                         "MQTT shard %d on node %d is still matching records that are %s old"
                                 .formatted(shard.getShard(), shard.getCoordinator(), span(shard.getDispatchLagMs())),
@@ -177,7 +172,7 @@ final class MqttFindings {
     /** @param transaction what {@link TransactionExplanations} has found in the route's topic */
     static ClusterProblem blocked(MqttRoute route, ClusterProblem transaction) {
         return transaction.toBuilder()
-                .setReason("MQTT_ROUTE_BLOCKED")
+                .setReason(HealthReason.MQTT_ROUTE_BLOCKED.name())
                 .setMessage("the deliveries of the MQTT route " + quoted(route.filter()) + " are blocked: "
                         + transaction.getMessage())
                 .build();
@@ -207,16 +202,14 @@ final class MqttFindings {
                 : "connect the client, or discard its backlog with `varve mqtt session delete "
                         + argument(id, "CLIENT_ID") + "`";
         if (backlog.isDeleted()) {
-            return Optional.of(finding(
-                    "MQTT_BACKLOG_DELETED",
+            return Optional.of(HealthReason.MQTT_BACKLOG_DELETED.finding(
                     "partition=" + partition,
                     "%s has undelivered messages in %s from offset %d, and the log no longer has the oldest of them"
                             .formatted(session(id), partition, start.getOldestOffset()),
                     end));
         }
         return OffsetRisk.nearLimit(image, start.getTopic(), backlog.ageMillis(), backlog.bytes())
-                .map(limit -> finding(
-                        "MQTT_RETENTION_NEAR",
+                .map(limit -> HealthReason.MQTT_RETENTION_NEAR.finding(
                         "partition=" + partition,
                         "the oldest undelivered message of %s in %s %s"
                                 .formatted(
@@ -224,10 +217,6 @@ final class MqttFindings {
                                         partition,
                                         OffsetNotices.near(limit, backlog.ageMillis(), backlog.bytes())),
                         OffsetNotices.raise(limit, start.getTopic()) + ", " + end));
-    }
-
-    static ClusterProblem finding(String reason, String subject, String message, String nextStep) {
-        return HealthCheck.problem(reason, subject, message, -1, 0, nextStep);
     }
 
     static String session(String clientId) {

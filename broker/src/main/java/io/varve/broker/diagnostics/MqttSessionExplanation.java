@@ -15,6 +15,7 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MqttRoute;
 import io.varve.mqttcoordinator.route.Routes;
 import io.varve.proto.AclWords;
+import io.varve.proto.HealthReason;
 import io.varve.proto.MqttFilters;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribeMqttSessionResponse;
@@ -31,7 +32,7 @@ final class MqttSessionExplanation {
     private final MqttSessionListing session;
     private final MetadataImage image;
     private final List<String> filters;
-    private final ExplainResponse.Builder response = ExplainResponse.newBuilder();
+    private final FindingList findings = new FindingList();
 
     MqttSessionExplanation(DescribeMqttSessionResponse described, MetadataImage image) {
         this.described = described;
@@ -44,17 +45,16 @@ final class MqttSessionExplanation {
     }
 
     static ExplainResponse withoutSession(String clientId, MetadataImage image) {
-        ExplainResponse.Builder response =
-                ExplainResponse.newBuilder().setSummary(MqttFindings.session(clientId) + " has no session");
-        MqttFindings.setup(image).ifPresent(response::addProblems);
-        return response.addAllProblems(MqttFindings.unwritableTopics(image, List.of()))
-                .addProblems(finding(
-                        "MQTT_SESSION_NOT_FOUND",
+        FindingList findings = new FindingList();
+        MqttFindings.setup(image).ifPresent(findings::add);
+        return findings.addAll(MqttFindings.unwritableTopics(image, List.of()))
+                .add(finding(
+                        HealthReason.MQTT_SESSION_NOT_FOUND,
                         "the client has never connected, its CONNECT was refused, or its session has ended; a clean"
                                 + " session ends with its connection",
                         "check the id and its letter case with `varve mqtt session list`; a refused client gets the"
                                 + " reason in its CONNACK"))
-                .build();
+                .explain(MqttFindings.session(clientId) + " has no session");
     }
 
     /** Returns the routes that deliver to the session. */
@@ -86,12 +86,11 @@ final class MqttSessionExplanation {
             checkAcls(access.rules());
         }
         List<MqttRoute> sources = sources();
-        return response.setSummary(summary())
-                .addAllProblems(MqttFindings.withoutTopic(image, sources))
-                .addAllProblems(MqttFindings.unwritableTopics(image, sources))
-                .addAllProblems(blocked)
-                .addAllProblems(MqttFindings.endangered(image, backlogs))
-                .build();
+        return findings.addAll(MqttFindings.withoutTopic(image, sources))
+                .addAll(MqttFindings.unwritableTopics(image, sources))
+                .addAll(blocked)
+                .addAll(MqttFindings.endangered(image, backlogs))
+                .explain(summary());
     }
 
     private String summary() {
@@ -111,27 +110,28 @@ final class MqttSessionExplanation {
     }
 
     private void addOffline(long offlineMillis) {
-        response.addProblems(finding(
-                        "MQTT_CLIENT_OFFLINE",
+        findings.add(finding(
+                        HealthReason.MQTT_CLIENT_OFFLINE,
                         "its last connection ended with the reason " + quoted(described.getLastDisconnect()),
                         "connect it to any node without a clean start; its session keeps messages of QoS 1 and 2 for another "
                                 + span(session.getExpirySeconds() * 1000 - offlineMillis))
                 .toBuilder()
-                .setSinceMs(offlineMillis));
+                .setSinceMs(offlineMillis)
+                .build());
     }
 
     private void checkProgress(long oldestMillis) {
         int window = described.getReceiveMaximum();
         if (window > 0 && session.getInFlight() >= window && (session.getPending() > 0 || session.getMorePending())) {
-            response.addProblems(finding(
-                    "MQTT_WINDOW_FULL",
+            findings.add(finding(
+                    HealthReason.MQTT_WINDOW_FULL,
                     "further messages wait, because the client has not acknowledged "
                             + count(session.getInFlight(), "message") + ", and its limit is " + window,
                     "check that the client acknowledges its messages; if it does, raise its Receive Maximum and the node"
                             + " setting mqtt.max.in.flight"));
         } else if (oldestMillis >= MqttFindings.DELAY_MIN_MILLIS) {
-            response.addProblems(finding(
-                    "MQTT_CLIENT_BEHIND",
+            findings.add(finding(
+                    HealthReason.MQTT_CLIENT_BEHIND,
                     "its oldest unacknowledged message is " + span(oldestMillis) + " old",
                     session.getState() == MqttSessionState.MQTT_SESSION_STATE_SHARED
                             ? "connect more members, and check that they acknowledge their messages"
@@ -142,16 +142,16 @@ final class MqttSessionExplanation {
 
     private void checkLosses() {
         if (described.getRefusedSubscriptions() > 0) {
-            response.addProblems(
+            findings.add(
                     finding(
-                            "MQTT_SUBSCRIPTION_REFUSED",
+                            HealthReason.MQTT_SUBSCRIPTION_REFUSED,
                             "the node has refused " + count(described.getRefusedSubscriptions(), "subscription")
                                     + " of this session, at the limit of " + described.getSubscriptionLimit(),
                             "use wildcards, or raise the limit if it is a setting, and then reconnect the client with a clean start"));
         }
         if (described.getDroppedMessages() > 0) {
-            response.addNotices(finding(
-                    "MQTT_MESSAGES_DROPPED",
+            findings.add(finding(
+                    HealthReason.MQTT_MESSAGES_DROPPED,
                     "the session has lost " + count(described.getDroppedMessages(), "message")
                             + " of QoS 0, because its client read more slowly than they arrived",
                     "make the client faster, narrow its filters, or publish and subscribe with QoS 1"));
@@ -160,8 +160,8 @@ final class MqttSessionExplanation {
 
     private void checkTakeover() {
         if (described.getLastDisconnect().contains("took over")) {
-            response.addNotices(finding(
-                    "MQTT_SESSION_TAKEN_OVER",
+            findings.add(finding(
+                    HealthReason.MQTT_SESSION_TAKEN_OVER,
                     "this connection has replaced another one with the same client id",
                     "if the client keeps being disconnected, two devices share the id: give each its own"));
         }
@@ -169,8 +169,8 @@ final class MqttSessionExplanation {
 
     private void checkSubscriptions() {
         if (filters.isEmpty()) {
-            response.addNotices(finding(
-                    "MQTT_NO_SUBSCRIPTIONS",
+            findings.add(finding(
+                    HealthReason.MQTT_NO_SUBSCRIPTIONS,
                     "the session has no subscriptions, so it receives nothing",
                     "if it should receive messages, subscribe again after each clean start, and check the reason codes of"
                             + " the SUBACK; `varve acl denied` lists the filters that ACLs have refused"));
@@ -180,8 +180,8 @@ final class MqttSessionExplanation {
                 .filter(filter -> !filter.startsWith("$SYS/")) // The node itself answers these.
                 .filter(filter -> routes.sourcesOf(filter).isEmpty() || routes.isInwardOnly(filter))
                 .limit(MqttFindings.NAMED_MAX)
-                .forEach(filter -> response.addProblems(finding(
-                        "MQTT_SUBSCRIPTION_WITHOUT_ROUTE",
+                .forEach(filter -> findings.add(finding(
+                        HealthReason.MQTT_SUBSCRIPTION_WITHOUT_ROUTE,
                         "no route delivers messages that match its subscription " + quoted(filter),
                         routes.isInwardOnly(filter)
                                 ? "find the route of these names with `varve mqtt route list`, remove it, and add it with `--direction both`"
@@ -190,12 +190,12 @@ final class MqttSessionExplanation {
                 .filter(route -> !route.direction().outward())
                 .flatMap(route -> overlapping(route).filter(filter -> !route.covers(filter)).stream()
                         .map(filter -> finding(
-                                "MQTT_ROUTE_INWARD",
+                                HealthReason.MQTT_ROUTE_INWARD,
                                 "its subscription %s does not get the messages of the route %s, whose direction is in"
                                         .formatted(quoted(filter), quoted(route.filter())),
                                 "if it needs them, remove that route, and add it with `--direction both`")))
                 .limit(MqttFindings.NAMED_MAX)
-                .forEach(response::addNotices);
+                .forEach(findings::add);
     }
 
     /** A subscription outlives the ACL that allowed it, and its deliveries are then dropped. */
@@ -210,8 +210,8 @@ final class MqttSessionExplanation {
             if (!decision.isAllowed() && !isUncertain) {
                 String permission = argument(AclWords.name(who.principal()), "USER") + " read "
                         + argument("mqtt:" + filter, "mqtt:FILTER");
-                response.addProblems(finding(
-                        "MQTT_SUBSCRIPTION_DENIED",
+                findings.add(finding(
+                        HealthReason.MQTT_SUBSCRIPTION_DENIED,
                         "%s may no longer read all of %s, and the messages that it may not read are dropped"
                                 .formatted(quoted(who.principal()), quoted(filter)),
                         decision.rule().isPresent()
@@ -222,7 +222,7 @@ final class MqttSessionExplanation {
         }
     }
 
-    private static ClusterProblem finding(String reason, String message, String nextStep) {
-        return MqttFindings.finding(reason, "mqtt-client", message, nextStep);
+    private static ClusterProblem finding(HealthReason reason, String message, String nextStep) {
+        return reason.finding("mqtt-client", message, nextStep);
     }
 }

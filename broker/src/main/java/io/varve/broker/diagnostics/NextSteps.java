@@ -2,12 +2,12 @@
 package io.varve.broker.diagnostics;
 
 import io.varve.broker.admin.ClusterSnapshot;
-import io.varve.broker.admin.StaleMetadata;
 import io.varve.broker.admin.WaitReasons;
 import io.varve.broker.inspection.NodeSurvey;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.proto.HealthReason;
 import io.varve.proto.internal.v1.LinkFailure;
 import java.util.List;
 
@@ -17,9 +17,6 @@ import java.util.List;
  */
 final class NextSteps {
 
-    static final String FREE_SPACE =
-            "trim or delete topics, lower their retention (local.retention.ms if tiered; with cleanup.policy=compact,delete"
-                    + " if compacted), or give the node a larger disk";
     static final String AWAIT_START = "if the startup does not finish, check the node's log";
 
     private NextSteps() {}
@@ -38,7 +35,7 @@ final class NextSteps {
 
     /** For any other problem that a node with stale metadata sees. The quorum may be working without that node. */
     static String whileStale(ClusterSnapshot cluster) {
-        return cluster.reachesNoPeer() || cluster.staleMetadata().getReason().equals(StaleMetadata.REASON)
+        return cluster.reachesNoPeer() || HealthReason.METADATA_STALE.matches(cluster.staleMetadata())
                 ? "ask another node (--bootstrap)"
                 : "restore the metadata quorum first";
     }

@@ -7,6 +7,7 @@ import io.varve.broker.group.OffsetRisk.Limit;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.AclWords;
 import io.varve.proto.DeletedRecords;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.GroupOffset;
 import io.varve.record.Sizes;
@@ -36,8 +37,8 @@ final class OffsetNotices {
                     case GROUP_RECORDS_DELETED -> "behind the log start";
                     case GROUP_RETENTION_NEAR -> "near the retention limit";
                 };
-                notices.add(HealthCheck.problem(
-                        risk.name(),
+                HealthReason reason = HealthReason.valueOf(risk.name());
+                notices.add(reason.finding(
                         "",
                         "at least " + rest + " more committed offsets are " + where + " of their partitions",
                         -1,
@@ -100,12 +101,7 @@ final class OffsetNotices {
     private static Optional<ClusterProblem> notice(Finding found, String message, String nextStep) {
         String others =
                 found.partitions() == 1 ? "" : "; " + found.partitions() + " partitions of the topic are affected";
-        return Optional.of(HealthCheck.problem(
-                found.risk().name(),
-                "group=" + AclWords.shell(found.group()),
-                message + others,
-                -1,
-                found.partitions(),
-                nextStep));
+        return Optional.of(HealthReason.valueOf(found.risk().name())
+                .finding("group=" + AclWords.shell(found.group()), message + others, -1, found.partitions(), nextStep));
     }
 }

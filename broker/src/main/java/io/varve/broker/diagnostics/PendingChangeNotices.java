@@ -7,6 +7,7 @@ import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.machine.Generations;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.ClusterProblem;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,13 +28,10 @@ final class PendingChangeNotices {
         moves(image, notices);
         image.brokers().values().forEach(broker -> duty(image, broker, notices));
         if (commonLevel > image.featureLevel()) {
-            notices.add(HealthCheck.problem(
-                    "FEATURE_LEVEL",
+            notices.add(HealthReason.FEATURE_LEVEL.finding(
                     "",
                     "every node supports feature level " + commonLevel + ", but the cluster uses level "
                             + image.featureLevel(),
-                    UNKNOWN,
-                    0,
                     "when you no longer need to downgrade any node, finalize the upgrade: `varve cluster upgrade`"));
         }
         return notices;
@@ -48,13 +46,10 @@ final class PendingChangeNotices {
         return image.brokers().keySet().stream()
                 .filter(node -> isUnfinished && !voters.contains(node))
                 .findFirst()
-                .map(node -> HealthCheck.problem(
-                        "QUORUM_RECOVERED",
+                .map(node -> HealthReason.QUORUM_RECOVERED.finding(
                         "",
                         "the recovered metadata quorum has " + voters.size() + " of the " + TOLERANT_VOTERS
                                 + " voters that it needs to survive a failure",
-                        UNKNOWN,
-                        0,
                         "`varve quorum add " + node + "`"));
     }
 
@@ -73,8 +68,7 @@ final class PendingChangeNotices {
                         == 1
                 ? "; waiting for " + WaitReasons.ofMove(image, moving.get(0))
                 : "";
-        notices.add(HealthCheck.problem(
-                "REASSIGNMENT",
+        notices.add(HealthReason.REASSIGNMENT.finding(
                 "",
                 (moving.size() == 1 ? "1 partition is" : moving.size() + " partitions are") + " being reassigned"
                         + waits,
@@ -87,8 +81,7 @@ final class PendingChangeNotices {
     private static void duty(MetadataImage image, BrokerImage broker, List<ClusterProblem> notices) {
         int id = broker.id();
         if (broker.liveness().rejoined()) {
-            notices.add(HealthCheck.problem(
-                    "BROKER_REJOINED",
+            notices.add(HealthReason.BROKER_REJOINED.finding(
                     "broker=" + id,
                     "node " + id
                             + " was removed from the cluster, but was started again and is assigned replicas of new topics",
@@ -99,8 +92,7 @@ final class PendingChangeNotices {
         }
         switch (broker.duty()) {
             case FOLLOW ->
-                notices.add(HealthCheck.problem(
-                        "BROKER_DRAINED",
+                notices.add(HealthReason.BROKER_DRAINED.finding(
                         "broker=" + id,
                         "node " + id + " is drained, so leadership is moved to other nodes",
                         UNKNOWN,
@@ -108,8 +100,7 @@ final class PendingChangeNotices {
                         "restart the node, or end the drain with `varve broker drain " + id + " --undo`"));
             case LEAVE -> {
                 int left = NodeListings.count(image, p -> p.replicas().contains(id));
-                notices.add(HealthCheck.problem(
-                        "BROKER_LEAVING",
+                notices.add(HealthReason.BROKER_LEAVING.finding(
                         "broker=" + id,
                         "node " + id + " is being decommissioned, and hosts " + left + " partitions",
                         UNKNOWN,

@@ -53,7 +53,7 @@ public final class ProtectionCheck {
     }
 
     public static ClusterProblem finding(String reason, String subject, String message, String nextStep) {
-        return HealthCheck.problem(reason, subject, message, -1, 0, nextStep);
+        return FindingList.of(reason, subject, message, nextStep);
     }
 
     static DescribeProtectionResponse describe(

@@ -7,6 +7,7 @@ import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.ErrorReasons;
+import io.varve.proto.HealthReason;
 import io.varve.proto.ShellWord;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.ExplainResponse;
@@ -15,9 +16,7 @@ import io.varve.proto.v1.QueueDescription;
 import io.varve.proto.v1.QueuePartitionDescription;
 import io.varve.proto.v1.QueueStall;
 import io.varve.queue.state.QueueStates;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.function.ToLongFunction;
 
@@ -35,8 +34,7 @@ final class QueueExplanations {
     private final MetadataImage image;
     private final String name;
     private final String argument;
-    private final Map<String, ClusterProblem> problems = new LinkedHashMap<>();
-    private final List<ClusterProblem> notices = new ArrayList<>();
+    private final Map<String, ClusterProblem> found = new LinkedHashMap<>();
 
     private QueueExplanations(QueueDescription queue, MetadataImage image) {
         this.queue = queue;
@@ -54,15 +52,14 @@ final class QueueExplanations {
     }
 
     private ExplainResponse explain() {
-        ExplainResponse.Builder response = ExplainResponse.newBuilder();
         if (queue.hasError()) {
-            return response.setSummary(name + " cannot be described")
-                    .addProblems(problem(
-                            "COORDINATOR_NOT_AVAILABLE",
+            return new FindingList()
+                    .add(problem(
+                            HealthReason.COORDINATOR_NOT_AVAILABLE,
                             "its acknowledgements cannot be stored: "
                                     + queue.getError().getMessage(),
                             "`varve why " + QueueStates.TOPIC.name() + "`"))
-                    .build();
+                    .explain(name + " cannot be described");
         }
         queue.getPartitionsList().forEach(this::checkError);
         queue.getPartitionsList().forEach(this::checkStall);
@@ -70,16 +67,15 @@ final class QueueExplanations {
         queue.getPartitionsList().forEach(this::checkRetention);
         checkLocks();
         checkLosses();
-        return response.setSummary("%s has %s, %s and a lag of %s, with %d acquired"
+        return new FindingList()
+                .addAll(found.values())
+                .explain("%s has %s, %s and a lag of %s, with %d acquired"
                         .formatted(
                                 name,
                                 count(workers(), "worker"),
                                 count(queue.getPartitionsCount(), "partition"),
                                 count(sum(QueuePartitionDescription::getLag), "record"),
-                                sum(one -> one.getRecords().getAcquired())))
-                .addAllProblems(problems.values())
-                .addAllNotices(notices)
-                .build();
+                                sum(one -> one.getRecords().getAcquired())));
     }
 
     private void checkError(QueuePartitionDescription one) {
@@ -90,15 +86,16 @@ final class QueueExplanations {
         long dead = one.getRecords().getDead();
         if (one.getOpen() && dead > 0 && !queue.getDeadLetterTopic().isEmpty()) {
             add(
-                    "DEAD_LETTERS_NOT_COPIED",
+                    HealthReason.DEAD_LETTERS_NOT_COPIED,
                     "%s cannot copy %d dead records of %s to %s: %s"
                             .formatted(name, dead, label(one), queue.getDeadLetterTopic(), cause),
                     "the leader retries, and the records wait; `varve why " + queue.getDeadLetterTopic() + "`");
         } else {
-            add(
+            add(FindingList.of(
                     ErrorReasons.name(one.getError().getReason()),
+                    "queue=" + queue.getQueue(),
                     name + " has a failure in " + label(one) + ": " + cause,
-                    "`varve why " + label(one) + "` and `varve why " + QueueStates.TOPIC.name() + "`");
+                    "`varve why " + label(one) + "` and `varve why " + QueueStates.TOPIC.name() + "`"));
         }
     }
 
@@ -107,27 +104,27 @@ final class QueueExplanations {
         String stopped = name + " reads no more from " + label(one) + ", because ";
         if (one.getStall() == QueueStall.QUEUE_STALL_LOCK_LIMIT) {
             add(
-                    "QUEUE_LOCK_LIMIT",
+                    HealthReason.QUEUE_LOCK_LIMIT,
                     "%s delivers no more from %s, because its workers hold %d records, which is the limit"
                             .formatted(name, label(one), records.getAcquired()),
                     "check that the workers acknowledge, or " + raise(GroupConfigCatalog.MAX_RECORD_LOCKS));
         } else if (one.getStall() != QueueStall.QUEUE_STALL_UNSPECIFIED && one.getStallKeyOffset() >= 0) {
             add(
-                    "QUEUE_KEY_BLOCKED",
+                    HealthReason.QUEUE_KEY_BLOCKED,
                     stopped
                             + "%d records wait for earlier ones of their keys, most for the one at offset %d"
                                     .formatted(records.getBlocked(), one.getStallKeyOffset()),
                     "make a worker accept or reject that record, or " + raise(GroupConfigCatalog.MAX_PENDING));
         } else if (one.getStall() == QueueStall.QUEUE_STALL_PENDING_LIMIT) {
             add(
-                    "QUEUE_PENDING_LIMIT",
+                    HealthReason.QUEUE_PENDING_LIMIT,
                     stopped
                             + "it is at its limit with %d delayed and %d dead records"
                                     .formatted(records.getDelayed(), records.getDead()),
                     "wait until they are due, or " + raise(GroupConfigCatalog.MAX_PENDING));
         } else if (one.getStall() == QueueStall.QUEUE_STALL_NODE_LIMIT) {
             add(
-                    "QUEUE_NODE_LIMIT",
+                    HealthReason.QUEUE_NODE_LIMIT,
                     stopped + "the unfinished records of all queues fill the memory of node " + one.getLeader(),
                     "find the queues with many delayed, blocked or dead records with `varve queue describe`");
         }
@@ -139,7 +136,7 @@ final class QueueExplanations {
         if (workers() == 0 && sum(one -> one.getRecords().getAcquired()) == 0 && waiting > 0) {
             String message =
                     name + " has no workers, and " + count(waiting, "record") + (waiting == 1 ? " waits" : " wait");
-            addForQueue(problem("QUEUE_WITHOUT_WORKERS", message, "start its workers").toBuilder()
+            addForQueue(problem(HealthReason.QUEUE_WITHOUT_WORKERS, message, "start its workers").toBuilder()
                     .setSinceMs(max(QueuePartitionDescription::getOldestAgeMs))
                     .build());
         }
@@ -155,7 +152,7 @@ final class QueueExplanations {
                 && image.groupConfig(queue.getQueue()).holdsRetention();
         if (!holds && retentionMillis > 0 && one.getOldestAgeMs() >= retentionMillis * RETENTION_SHARE) {
             add(
-                    "QUEUE_RETENTION_NEAR",
+                    HealthReason.QUEUE_RETENTION_NEAR,
                     "the oldest unfinished record of %s in %s is %d s old, and retention deletes records after %d s"
                             .formatted(name, label(one), one.getOldestAgeMs() / 1000, retentionMillis / 1000),
                     "add workers, or keep records longer: `varve topic alter " + one.getTopic()
@@ -168,7 +165,7 @@ final class QueueExplanations {
         long deliveries = sum(one -> one.getTotals().getDeliveries());
         if (expired >= EXPIRED_LOCKS_MIN && expired * 10 >= deliveries) {
             addForQueue(problem(
-                    "QUEUE_LOCKS_EXPIRING",
+                    HealthReason.QUEUE_LOCKS_EXPIRING,
                     "the locks of %d of the last %d deliveries of %s have expired".formatted(expired, deliveries, name),
                     "let workers take fewer records or renew their locks, or "
                             + raise(GroupConfigCatalog.LOCK_DURATION_MS)));
@@ -178,8 +175,8 @@ final class QueueExplanations {
     private void checkLosses() {
         long discarded = sum(one -> one.getTotals().getDiscarded());
         if (discarded > 0) {
-            notices.add(problem(
-                    "QUEUE_RECORDS_DISCARDED",
+            addForQueue(problem(
+                    HealthReason.QUEUE_RECORDS_DISCARDED,
                     name + " has discarded " + count(discarded, "dead record"),
                     queue.getDeadLetterTopic().isEmpty()
                             ? "keep future ones: `varve queue alter " + argument + " --unset "
@@ -188,8 +185,8 @@ final class QueueExplanations {
         }
         long expired = sum(one -> one.getTotals().getExpired());
         if (expired > 0) {
-            notices.add(problem(
-                    "QUEUE_RECORDS_EXPIRED",
+            addForQueue(problem(
+                    HealthReason.QUEUE_RECORDS_EXPIRED,
                     "a trim or retention has deleted " + count(expired, "record") + " that " + name
                             + " had not finished",
                     "produce the jobs again if they are needed, and add workers or raise the retention of its topics"));
@@ -221,21 +218,25 @@ final class QueueExplanations {
     }
 
     private void addForQueue(ClusterProblem problem) {
-        problems.put(problem.getReason(), problem);
+        found.put(problem.getReason(), problem);
     }
 
     /** Adds a problem of one partition. */
-    private void add(String reason, String message, String next) {
-        ClusterProblem first = problems.getOrDefault(reason, problem(reason, message, next));
-        problems.put(
-                reason,
+    private void add(HealthReason reason, String message, String next) {
+        add(problem(reason, message, next));
+    }
+
+    private void add(ClusterProblem problem) {
+        ClusterProblem first = found.getOrDefault(problem.getReason(), problem);
+        found.put(
+                problem.getReason(),
                 first.toBuilder()
                         .setAffectedPartitions(first.getAffectedPartitions() + 1)
                         .build());
     }
 
-    private ClusterProblem problem(String reason, String message, String next) {
-        return HealthCheck.problem(reason, "queue=" + queue.getQueue(), message, UNKNOWN, 0, next);
+    private ClusterProblem problem(HealthReason reason, String message, String next) {
+        return reason.finding("queue=" + queue.getQueue(), message, next);
     }
 
     static String count(long number, String noun) {

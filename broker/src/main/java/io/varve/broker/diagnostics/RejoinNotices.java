@@ -7,6 +7,7 @@ import io.varve.broker.inspection.LeaderQueries;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
+import io.varve.proto.HealthReason;
 import io.varve.proto.internal.v1.InspectPartitionResponse;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.ReplicaState;
@@ -56,13 +57,8 @@ final class RejoinNotices {
                 .flatMap(partition -> partition.getReplicasList().stream())
                 .filter(replica -> replica.getNodeId() == node && replica.getRejoinWaitMs() > 0)
                 .max(Comparator.comparingLong(ReplicaState::getRejoinWaitMs))
-                .map(replica -> HealthCheck.problem(
-                        "REJOIN_DELAYED",
-                        "broker=" + node,
-                        "node " + node + " " + describe(replica),
-                        -1,
-                        replicas,
-                        NEXT_STEP));
+                .map(replica -> HealthReason.REJOIN_DELAYED.finding(
+                        "broker=" + node, "node " + node + " " + describe(replica), -1, replicas, NEXT_STEP));
     }
 
     static String describe(ReplicaState replica) {

@@ -7,6 +7,7 @@ import io.varve.metadata.image.BrokerImage.Duty;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.ClusterProblem;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -18,7 +19,6 @@ import java.util.function.Predicate;
 /** Reports topics whose partitions have, or are being reassigned to, fewer replicas than their durability calls for. */
 final class ReplicaCountNotices {
     private static final int NAMED_MAX = 5;
-    private static final String BELOW_MIN_ISR = "REPLICAS_BELOW_MIN_ISR";
 
     private ReplicaCountNotices() {}
 
@@ -41,13 +41,10 @@ final class ReplicaCountNotices {
                 .toList();
         below.stream().limit(NAMED_MAX).map(topic -> belowMinIsr(topic, nodes)).forEach(notices::add);
         if (below.size() > NAMED_MAX) {
-            notices.add(HealthCheck.problem(
-                    BELOW_MIN_ISR,
+            notices.add(HealthReason.REPLICAS_BELOW_MIN_ISR.finding(
                     "",
                     below.size() + " topics have fewer replicas than min.insync.replicas, of which " + NAMED_MAX
                             + " are named here",
-                    -1,
-                    0,
                     "fix the topics above to see the next ones"));
         }
         return notices;
@@ -62,19 +59,19 @@ final class ReplicaCountNotices {
                 .summaryStatistics();
         return few.getCount() == 0
                 ? Optional.empty()
-                : Optional.of(HealthCheck.problem(
-                        purpose.reason(),
-                        "topic=" + topic.name(),
-                        "%s has a replication factor of %d on %d nodes, so the failure of one node can stop %s%s"
-                                .formatted(
-                                        topic.name(),
-                                        few.getMin(),
-                                        nodes,
-                                        purpose.users(),
-                                        few.getMin() == 1 ? " or lose their " + purpose.contents() : ""),
-                        -1,
-                        (int) few.getCount(),
-                        "`" + grow(topic, possible) + "`"));
+                : Optional.of(purpose.reason()
+                        .finding(
+                                "topic=" + topic.name(),
+                                "%s has a replication factor of %d on %d nodes, so the failure of one node can stop %s%s"
+                                        .formatted(
+                                                topic.name(),
+                                                few.getMin(),
+                                                nodes,
+                                                purpose.users(),
+                                                few.getMin() == 1 ? " or lose their " + purpose.contents() : ""),
+                                -1,
+                                (int) few.getCount(),
+                                "`" + grow(topic, possible) + "`"));
     }
 
     private static boolean isBelowMinIsr(PartitionImage partition) {
@@ -100,8 +97,7 @@ final class ReplicaCountNotices {
                 : wanted <= nodes
                         ? "`" + grow(topic, wanted) + "` adds replicas; " + lower
                         : "add nodes and replicas; " + lower;
-        return HealthCheck.problem(
-                BELOW_MIN_ISR,
+        return HealthReason.REPLICAS_BELOW_MIN_ISR.finding(
                 "topic=" + topic.name(),
                 MinIsrWarning.of(topic.name(), first, first.wantedReplicas()).orElseThrow(),
                 -1,

@@ -8,6 +8,7 @@ import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.access.SecurityImage;
 import io.varve.proto.AclProblems;
 import io.varve.proto.AclWords;
+import io.varve.proto.HealthReason;
 import io.varve.proto.PrincipalNames;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.Operation;
@@ -27,9 +28,6 @@ import java.util.stream.Stream;
  */
 record SecurityNotices(SecurityImage image, List<ClusterProblem> aclsAndUsers, List<ClusterProblem> quotas) {
     private static final int NAMED_MAX = 5;
-    private static final String ACL = "ACL_NEVER_MATCHES";
-    private static final String QUOTA = "QUOTA_NEVER_MATCHES";
-    private static final String USER = "USER_NEVER_MATCHES";
 
     static SecurityNotices of(SecurityImage image) {
         Predicate<String> hasPassword = name ->
@@ -42,7 +40,7 @@ record SecurityNotices(SecurityImage image, List<ClusterProblem> aclsAndUsers, L
                         .or(() -> Optional.of("ACLs do not apply to super users")
                                 .filter(cause -> !acl.getAllows() && image.isSuper(acl.getPrincipal())))
                         .map(cause -> notice(
-                                ACL,
+                                HealthReason.ACL_NEVER_MATCHES,
                                 "the ACL \"" + printable(String.join(" ", AclWords.of(acl))) + "\" can never match: "
                                         + cause,
                                 "create the intended ACL, then run `" + AclWords.removal(acl) + "`"))
@@ -52,7 +50,7 @@ record SecurityNotices(SecurityImage image, List<ClusterProblem> aclsAndUsers, L
                 .filter(user -> user.isSuper() && PrincipalNames.isPrintedSubject(user.name()))
                 .map(user -> AclWords.shell(user.name()))
                 .map(name -> notice(
-                        USER,
+                        HealthReason.USER_NEVER_MATCHES,
                         "the super user " + name
                                 + " matches no certificate, because a subject must be in RFC 2253 form",
                         "`varve user create --super " + name + "` converts the name; then `varve user delete " + name
@@ -84,7 +82,7 @@ record SecurityNotices(SecurityImage image, List<ClusterProblem> aclsAndUsers, L
 
     private static ClusterProblem quota(String name, String cause) {
         return notice(
-                QUOTA,
+                HealthReason.QUOTA_NEVER_MATCHES,
                 "the quota of " + name + " can never apply: " + cause,
                 "set the intended quota, then run `varve quota set " + name + " --produce none --consume none`");
     }
@@ -95,7 +93,7 @@ record SecurityNotices(SecurityImage image, List<ClusterProblem> aclsAndUsers, L
                 : Stream.concat(
                         all.stream().limit(NAMED_MAX),
                         Stream.of(notice(
-                                all.get(0).getReason(),
+                                HealthReason.valueOf(all.get(0).getReason()),
                                 all.size() + " " + kind + " can never match, of which " + NAMED_MAX + " are named here",
                                 "`varve " + command + " list` shows all of them")));
     }
@@ -104,7 +102,7 @@ record SecurityNotices(SecurityImage image, List<ClusterProblem> aclsAndUsers, L
         return text.replaceAll("\\p{Cc}", "?");
     }
 
-    private static ClusterProblem notice(String reason, String message, String nextStep) {
-        return HealthCheck.problem(reason, "", message, -1, 0, nextStep);
+    private static ClusterProblem notice(HealthReason reason, String message, String nextStep) {
+        return reason.finding("", message, nextStep);
     }
 }

@@ -7,6 +7,7 @@ import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.SlowReplicas;
 import io.varve.metadata.image.Slowness;
 import io.varve.metadata.image.Slowness.Cause;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.ClusterProblem;
 import java.util.List;
 import java.util.function.Supplier;
@@ -41,6 +42,6 @@ final class SlowNodeProblems {
                 + ", which rejoins once it is fast again; `varve broker "
                 + (placed == 0 ? "remove " + id + "` decommissions it" : "drain " + id + "` moves its leaderships");
         long sinceMs = Math.max(0, nowMillis - slowness.sinceMillis());
-        return HealthCheck.problem("BROKER_SLOW", "broker=" + id, message, sinceMs, hosted.size(), next);
+        return HealthReason.BROKER_SLOW.finding("broker=" + id, message, sinceMs, hosted.size(), next);
     }
 }

@@ -9,6 +9,7 @@ import io.varve.metadata.image.Slowness;
 import io.varve.metadata.image.Slowness.Cause;
 import io.varve.metadata.progress.ProgressView;
 import io.varve.metadata.progress.Wait;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.ClusterProblem;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,8 +27,6 @@ public final class StallProblems {
     /** Overload also causes waits. One that the voters blame on no node is a problem only after this time. */
     private static final Duration LONG_WAIT = Duration.ofSeconds(5);
 
-    private static final String VERDICT = "BROKER_STALLED";
-    private static final String LINK = "LINK_STALLED";
     private static final long UNKNOWN = -1;
 
     private StallProblems() {}
@@ -36,14 +35,11 @@ public final class StallProblems {
     public static List<ClusterProblem> report(int node, ProgressView view, long nowMillis) {
         List<ClusterProblem> found = new ArrayList<>();
         view.stall().ifPresent(stall -> found.add(verdict(stall.nodeId(), stall.mark(), nowMillis)));
-        rootWait(view)
-                .ifPresent(wait -> found.add(HealthCheck.problem(
-                        reason(wait.cause()),
-                        subject(node),
-                        describe(node, wait),
-                        TimeUnit.NANOSECONDS.toMillis(wait.nanos()),
-                        0,
-                        nextStep(node, wait.cause()))));
+        rootWait(view).ifPresent(wait -> {
+            long sinceMs = TimeUnit.NANOSECONDS.toMillis(wait.nanos());
+            found.add(reason(wait.cause())
+                    .finding(subject(node), describe(node, wait), sinceMs, 0, nextStep(node, wait.cause())));
+        });
         return found;
     }
 
@@ -72,10 +68,10 @@ public final class StallProblems {
     static Map<Integer, ClusterProblem> of(ClusterSnapshot cluster) {
         List<ClusterProblem> reported = cluster.survey().reports().values().stream()
                 .flatMap(report -> report.getStallsList().stream())
-                .filter(one -> one.getReason().equals(VERDICT)
+                .filter(one -> HealthReason.BROKER_STALLED.matches(one)
                         || one.getSinceMs() >= LONG_WAIT.toMillis()
                         || !cluster.confirmed())
-                .sorted(Comparator.comparing(one -> !one.getReason().equals(VERDICT)))
+                .sorted(Comparator.comparing(one -> !HealthReason.BROKER_STALLED.matches(one)))
                 .toList();
         Map<Integer, ClusterProblem> found = new TreeMap<>();
         for (BrokerImage broker : cluster.image().brokers().values()) {
@@ -98,8 +94,8 @@ public final class StallProblems {
                                     .build()));
         }
         // Healthy nodes wait on their links to a faulty one.
-        if (found.values().stream().anyMatch(one -> !one.getReason().equals(LINK))) {
-            found.values().removeIf(one -> one.getReason().equals(LINK));
+        if (found.values().stream().anyMatch(one -> !HealthReason.LINK_STALLED.matches(one))) {
+            found.values().removeIf(HealthReason.LINK_STALLED::matches);
         }
         return found;
     }
@@ -108,27 +104,21 @@ public final class StallProblems {
     static Optional<ClusterProblem> unconfirmed(ClusterSnapshot cluster) {
         if (cluster.reachesNoPeer()) {
             int self = cluster.survey().self();
-            return Optional.of(HealthCheck.problem(
-                    "PEERS_UNREACHABLE",
+            return Optional.of(HealthReason.PEERS_UNREACHABLE.finding(
                     subject(self),
                     "node " + self + " reaches no other node, so it cannot tell whether they are down or it is cut off",
-                    UNKNOWN,
-                    0,
                     "ask another node (--bootstrap); if that one works, restore the network to node " + self));
         }
         if (cluster.confirmed() || cluster.isStale()) {
             return Optional.empty();
         }
-        return Optional.of(HealthCheck.problem(
-                "COMMIT_UNCONFIRMED",
+        return Optional.of(HealthReason.COMMIT_UNCONFIRMED.finding(
                 "",
                 "the controller, node %d, did not commit a probe within %d s, or node %d did not apply it"
                         .formatted(
                                 cluster.quorum().getLeader(),
                                 CommitProbe.TIMEOUT.toSeconds(),
                                 cluster.survey().self()),
-                UNKNOWN,
-                0,
                 "ask another node (--bootstrap); if it says the same, check the disks and the load of the voters"));
     }
 
@@ -137,8 +127,7 @@ public final class StallProblems {
         NodeSurvey survey = cluster.survey();
         String starting = survey.report(node).getStarting();
         String error = survey.error(node).orElse(NodeSurvey.NO_RESPONSE);
-        return HealthCheck.problem(
-                "REPORT_MISSING",
+        return HealthReason.REPORT_MISSING.finding(
                 subject(node),
                 "node %d did not report its state to node %d (%s)"
                         .formatted(node, survey.self(), starting.isEmpty() ? error : starting),
@@ -149,16 +138,16 @@ public final class StallProblems {
 
     private static ClusterProblem verdict(int node, Slowness mark, long nowMillis) {
         long sinceMs = mark.sinceMillis() == 0 ? UNKNOWN : Math.max(0, nowMillis - mark.sinceMillis());
-        return HealthCheck.problem(
-                VERDICT, subject(node), mark.describe(node), sinceMs, 0, nextStep(node, mark.cause()));
+        return HealthReason.BROKER_STALLED.finding(
+                subject(node), mark.describe(node), sinceMs, 0, nextStep(node, mark.cause()));
     }
 
-    private static String reason(Cause cause) {
+    private static HealthReason reason(Cause cause) {
         return switch (cause) {
-            case DISK -> "DISK_STALLED";
-            case THREAD -> "THREAD_STALLED";
-            case LINK -> LINK;
-            case METADATA -> "METADATA_STALLED";
+            case DISK -> HealthReason.DISK_STALLED;
+            case THREAD -> HealthReason.THREAD_STALLED;
+            case LINK -> HealthReason.LINK_STALLED;
+            case METADATA -> HealthReason.METADATA_STALLED;
         };
     }
 

@@ -7,6 +7,7 @@ import io.varve.broker.quota.ThrottledClients;
 import io.varve.broker.quota.ThrottledClients.Throttled;
 import io.varve.broker.security.ClientText;
 import io.varve.proto.AclWords;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.ClusterProblem;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,7 +16,6 @@ import java.util.Locale;
 
 /** Names the clients that a node is throttling. Throttling is what a quota is for, so these are notices. */
 public final class ThrottlingNotices {
-    private static final String REASON = "CLIENT_THROTTLED";
     private static final Duration RECENT = Duration.ofMinutes(1);
     private static final int NAMED_MAX = 5;
     private static final int TEXT_CHARS_MAX = 300;
@@ -29,12 +29,9 @@ public final class ThrottlingNotices {
         List<ClusterProblem> notices = new ArrayList<>();
         recent.stream().limit(NAMED_MAX).forEach(client -> notices.add(notice(nodeId, client)));
         if (recent.size() > NAMED_MAX) {
-            notices.add(HealthCheck.problem(
-                    REASON,
+            notices.add(HealthReason.CLIENT_THROTTLED.finding(
                     "broker=" + nodeId,
                     "node " + nodeId + " throttles at least " + (recent.size() - NAMED_MAX) + " more clients",
-                    -1,
-                    0,
                     "the node's metric varve_quota_client_throttle_seconds_total names them"));
         }
         return notices;
@@ -43,8 +40,7 @@ public final class ThrottlingNotices {
     private static ClusterProblem notice(int nodeId, Throttled client) {
         QuotaType type = client.limit().type();
         String id = client.clientId().isEmpty() ? "" : " (client \"" + printable(client.clientId()) + "\")";
-        return HealthCheck.problem(
-                REASON,
+        return HealthReason.CLIENT_THROTTLED.finding(
                 "broker=" + nodeId,
                 String.format(
                         Locale.ROOT,

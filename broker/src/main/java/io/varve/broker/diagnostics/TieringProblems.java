@@ -7,6 +7,7 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TieringConfigs;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.ExplainResponse;
 import io.varve.proto.v1.PartitionTiers;
@@ -24,7 +25,6 @@ import java.util.function.Predicate;
 /** Reports store errors, conflicts, upload lag, holds and restores, for the health check and for {@code varve why}. */
 public final class TieringProblems {
 
-    private static final String STORE_ERROR = "REMOTE_STORE_ERROR";
     private static final long UNKNOWN = -1;
 
     /** What the leader of one partition reports. */
@@ -39,12 +39,9 @@ public final class TieringProblems {
 
     /** The problem of a node without a store in a cluster that uses one. */
     public static ClusterProblem withoutStore(int nodeId) {
-        return HealthCheck.problem(
-                STORE_ERROR,
+        return HealthReason.REMOTE_STORE_ERROR.finding(
                 "broker=" + nodeId,
                 "node " + nodeId + " has no remote.url, but the cluster uses a remote store",
-                UNKNOWN,
-                0,
                 "give it the remote settings of the other nodes, and restart it");
     }
 
@@ -59,8 +56,7 @@ public final class TieringProblems {
                         && tiers.getConflict().isEmpty()
                         && tiers.getStoreError().isEmpty());
         if (!conflicts.isEmpty()) {
-            problems.add(HealthCheck.problem(
-                    "REMOTE_CONFLICT",
+            problems.add(HealthReason.REMOTE_CONFLICT.finding(
                     subject,
                     start + "uploads and deletions have stopped for " + named(conflicts) + ": "
                             + conflicts.get(0).tiers().getConflict(),
@@ -69,8 +65,7 @@ public final class TieringProblems {
                     conflictStep(conflicts.get(0))));
         }
         if (!errors.isEmpty()) {
-            problems.add(HealthCheck.problem(
-                    STORE_ERROR,
+            problems.add(HealthReason.REMOTE_STORE_ERROR.finding(
                     subject,
                     start + "the remote store fails for " + named(errors) + ": "
                             + errors.get(0).tiers().getStoreError(),
@@ -81,8 +76,7 @@ public final class TieringProblems {
         }
         if (!behind.isEmpty()) {
             Led oldest = behind.get(0);
-            problems.add(HealthCheck.problem(
-                    "REMOTE_UPLOAD_BEHIND",
+            problems.add(HealthReason.REMOTE_UPLOAD_BEHIND.finding(
                     subject,
                     start + "uploads are behind for " + named(behind) + ", where "
                             + Sizes.of(oldest.tiers().getUploadLagBytes()) + " are waiting",
@@ -132,14 +126,14 @@ public final class TieringProblems {
         notice(
                         topics,
                         TopicImage::isRestoring,
-                        "REMOTE_RESTORING",
+                        HealthReason.REMOTE_RESTORING,
                         "producers are refused during the restore of ",
                         name -> "`varve remote list` shows the restores; deleting the topic cancels its restore")
                 .ifPresent(notices::add);
         notice(
                         topics,
                         topic -> TieringConfigs.isHeld(topic) && !topic.isRestoring(),
-                        "REMOTE_RETENTION_HELD",
+                        HealthReason.REMOTE_RETENTION_HELD,
                         "no record expires, because " + TieringConfigs.RETENTION_HOLD + " is set for ",
                         name -> "check retention.ms and retention.bytes, then run `varve topic alter " + name
                                 + " --unset " + TieringConfigs.RETENTION_HOLD + "`")
@@ -147,7 +141,7 @@ public final class TieringProblems {
         notice(
                         topics,
                         TieringConfigs::isCopyDisabled,
-                        "REMOTE_COPY_DISABLED",
+                        HealthReason.REMOTE_COPY_DISABLED,
                         "new records are not backed up, because " + TieringConfigs.COPY_DISABLE + " is set for ",
                         name -> "`varve topic alter " + name + " --unset " + TieringConfigs.COPY_DISABLE
                                 + "` resumes the uploads")
@@ -158,15 +152,14 @@ public final class TieringProblems {
     private static Optional<ClusterProblem> notice(
             Collection<TopicImage> topics,
             Predicate<TopicImage> condition,
-            String reason,
+            HealthReason reason,
             String start,
             Function<String, String> nextStep) {
         List<TopicImage> found = topics.stream().filter(condition).toList();
         return found.stream()
                 .map(TopicImage::name)
                 .min(Comparator.naturalOrder())
-                .map(first -> HealthCheck.problem(
-                        reason,
+                .map(first -> reason.finding(
                         found.size() == 1 ? "topic=" + first : "",
                         start + (found.size() == 1 ? "topic " : found.size() + " topics, such as ") + first,
                         UNKNOWN,
@@ -192,9 +185,9 @@ public final class TieringProblems {
                                 new Led(name, p.partition(), seen.getView().getTiers())))
                 .toList();
         return Futures.all(asked)
-                .thenApply(led -> ExplainResponse.newBuilder()
-                        .addAllProblems(of("topic=" + name, "", led))
-                        .addAllNotices(notices(List.of(topic)))
-                        .build());
+                .thenApply(led -> new FindingList()
+                        .addAll(of("topic=" + name, "", led))
+                        .addAll(notices(List.of(topic)))
+                        .explain(""));
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.diagnostics;
 
+import io.varve.proto.HealthReason;
+
 /**
  * What depends on a feature's internal topic, for the notice that the topic has too few replicas.
  *
@@ -8,4 +10,4 @@ package io.varve.broker.diagnostics;
  * @param users what stops when the topic is unavailable, such as "consumer groups"
  * @param contents what the users keep in the topic, such as "offsets"
  */
-public record TopicPurpose(String topic, String reason, String users, String contents) {}
+public record TopicPurpose(String topic, HealthReason reason, String users, String contents) {}

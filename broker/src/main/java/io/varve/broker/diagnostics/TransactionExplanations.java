@@ -9,6 +9,7 @@ import io.varve.broker.transaction.TransactionOperations;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.proto.AclWords;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribeTransactionsRequest;
 import io.varve.proto.v1.Error;
@@ -49,7 +50,6 @@ final class TransactionExplanations {
     private static final int EXPLAINED_PARTITIONS_MAX = 20;
     private static final int GROUP_TOPICS_MAX = 20;
     private static final int ID_CHARS_MAX = 200;
-    private static final String OPEN = "OPEN_TRANSACTION";
 
     private final TransactionOperations transactions;
     private final PartitionQueries offsets;
@@ -63,11 +63,6 @@ final class TransactionExplanations {
         this.transactions = transactions;
         this.offsets = offsets;
         this.nowMillis = nowMillis;
-    }
-
-    /** A transaction that its producer may still end leaves the partition healthy. */
-    static boolean isNotice(ClusterProblem found) {
-        return found.getReason().equals(OPEN);
     }
 
     /** The future never fails: a partition whose leader does not answer is left out, because other problems explain it. */
@@ -174,7 +169,7 @@ final class TransactionExplanations {
         private CompletableFuture<Optional<ClusterProblem>> explain(OpenTransaction open) {
             if (BatchCopy.isCopiedProducer(open.getProducerId())) {
                 return CompletableFuture.completedFuture(Optional.of(problem(
-                        OPEN,
+                        HealthReason.OPEN_TRANSACTION,
                         open,
                         "a copied transaction",
                         "it ends when the link copies its marker",
@@ -217,7 +212,7 @@ final class TransactionExplanations {
             if (found.getState() == TransactionState.TRANSACTION_STATE_ONGOING) {
                 long leftMillis = found.getStartTimeMs() + found.getTimeoutMs() - nowMillis.getAsLong();
                 return problem(
-                        OPEN,
+                        HealthReason.OPEN_TRANSACTION,
                         open,
                         name,
                         "its coordinator aborts it in " + Math.max(0, leftMillis) / 1000
@@ -227,7 +222,7 @@ final class TransactionExplanations {
             }
             boolean isStuck = !part.getMarkerProblem().isEmpty();
             return problem(
-                    isStuck ? "TRANSACTION_MARKER_PENDING" : OPEN,
+                    isStuck ? HealthReason.TRANSACTION_MARKER_PENDING : HealthReason.OPEN_TRANSACTION,
                     open,
                     name,
                     "it has ended, but its marker is not written yet" + (isStuck ? ": " + part.getMarkerProblem() : ""),
@@ -237,7 +232,7 @@ final class TransactionExplanations {
 
         private ClusterProblem unavailable(OpenTransaction open, Error error) {
             return problem(
-                    "COORDINATOR_NOT_AVAILABLE",
+                    HealthReason.COORDINATOR_NOT_AVAILABLE,
                     open,
                     anonymous(open),
                     "its coordinator may be unavailable: " + error.getMessage(),
@@ -247,7 +242,7 @@ final class TransactionExplanations {
 
         private ClusterProblem hanging(OpenTransaction open) {
             return problem(
-                    NodeProblems.HANGING_TRANSACTION,
+                    HealthReason.HANGING_TRANSACTION,
                     open,
                     anonymous(open),
                     "no coordinator knows it, so it will not end by itself",
@@ -256,10 +251,9 @@ final class TransactionExplanations {
         }
 
         private ClusterProblem problem(
-                String reason, OpenTransaction open, String name, String state, String nextStep) {
+                HealthReason reason, OpenTransaction open, String name, String state, String nextStep) {
             long ageMillis = ageMillis(open);
-            return HealthCheck.problem(
-                    reason,
+            return reason.finding(
                     "partition=" + label,
                     "committed readers of " + label + " wait at offset " + open.getFirstOffset() + " for " + name
                             + ", which has been open for " + ageMillis / 1000 + " s; " + state,

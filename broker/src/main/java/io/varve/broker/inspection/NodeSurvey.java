@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.inspection;
 
+import io.varve.proto.HealthReason;
 import io.varve.proto.internal.v1.InspectDiskResponse;
 import io.varve.proto.internal.v1.LinkFailure;
 import java.util.Map;
@@ -23,12 +24,6 @@ public record NodeSurvey(int self, Map<Integer, InspectDiskResponse> reports, Ma
     /** The node is frozen, cut off, overloaded or powered off. */
     public static final String NO_RESPONSE = "no response";
 
-    /** The reason with which a voter reports that it runs on an empty disk. */
-    public static final String DISK_LOST = "DISK_LOST";
-
-    /** The reason with which a node reports that its voter has stopped until its disk takes writes again. */
-    public static final String VOTER_CANNOT_WRITE = "VOTER_CANNOT_WRITE";
-
     /** Returns an empty report for a node that did not answer. */
     public InspectDiskResponse report(int node) {
         return reports.getOrDefault(node, InspectDiskResponse.getDefaultInstance());
@@ -40,11 +35,11 @@ public record NodeSurvey(int self, Map<Integer, InspectDiskResponse> reports, Ma
     }
 
     public boolean hasLostDisk(int node) {
-        return hasProblem(node, DISK_LOST);
+        return hasProblem(node, HealthReason.DISK_LOST);
     }
 
     public boolean cannotWriteAsVoter(int node) {
-        return hasProblem(node, VOTER_CANNOT_WRITE);
+        return hasProblem(node, HealthReason.VOTER_CANNOT_WRITE);
     }
 
     /** Whether a node of the voter set is running with its vote. */
@@ -52,9 +47,8 @@ public record NodeSurvey(int self, Map<Integer, InspectDiskResponse> reports, Ma
         return isServing(node) && !hasLostDisk(node) && !cannotWriteAsVoter(node);
     }
 
-    private boolean hasProblem(int node, String reason) {
-        return report(node).getProblemsList().stream()
-                .anyMatch(problem -> problem.getReason().equals(reason));
+    private boolean hasProblem(int node, HealthReason reason) {
+        return report(node).getProblemsList().stream().anyMatch(reason::matches);
     }
 
     /** Whether the node's host answered that the node is not running. */

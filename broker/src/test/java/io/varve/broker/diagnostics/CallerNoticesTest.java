@@ -17,6 +17,7 @@ import io.varve.broker.security.Caller;
 import io.varve.group.GroupCoordinator;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataRecord.BrokerRecord;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.GroupOffset;
 import java.util.ArrayList;
@@ -30,7 +31,8 @@ import org.junit.jupiter.api.Test;
 class CallerNoticesTest {
     private static final List<Integer> ALL = List.of(1, 2, 3);
 
-    private static final TopicPurpose OFFSETS = new TopicPurpose(GroupCoordinator.TOPIC, "FEW", "groups", "offsets");
+    private static final TopicPurpose OFFSETS =
+            new TopicPurpose(GroupCoordinator.TOPIC, HealthReason.OFFSETS_TOPIC_FEW_REPLICAS, "groups", "offsets");
 
     private final TestImage image = new TestImage().nodes(1, 2, 3);
 
@@ -97,7 +99,9 @@ class CallerNoticesTest {
 
         assertThat(all())
                 .extracting(ClusterProblem::getReason, ClusterProblem::getNextStep)
-                .containsExactly(tuple("FEW", "`varve reassign apply --topic __consumer_offsets --replicas 3`"));
+                .containsExactly(tuple(
+                        "OFFSETS_TOPIC_FEW_REPLICAS",
+                        "`varve reassign apply --topic __consumer_offsets --replicas 3`"));
     }
 
     @Test

@@ -21,6 +21,7 @@ import io.varve.metadata.image.MetadataRecord.TopicRecord;
 import io.varve.metadata.image.Slowness;
 import io.varve.metadata.image.Slowness.Cause;
 import io.varve.metadata.topic.TopicConfigCatalog;
+import io.varve.proto.HealthReason;
 import io.varve.proto.internal.v1.InspectDiskResponse;
 import io.varve.proto.internal.v1.InspectPartitionResponse;
 import io.varve.proto.internal.v1.LinkFailure;
@@ -412,8 +413,8 @@ class FaultTableTest {
     }
 
     private void lackMemory(int node) {
-        var problem = HealthCheck.problem(
-                "DIRECT_MEMORY_EXHAUSTED", "broker=" + node, "no direct memory", 0, 0, "raise VARVE_MEMORY");
+        var problem = HealthReason.DIRECT_MEMORY_EXHAUSTED.finding(
+                "broker=" + node, "no direct memory", 0, 0, "raise VARVE_MEMORY");
         reports.put(node, WELL.toBuilder().addMemoryProblems(problem).build());
     }
 
@@ -425,10 +426,9 @@ class FaultTableTest {
     }
 
     private FaultTableTest loseDisk(int node, String starting) {
-        ClusterProblem lost = NodeProblems.ofWarning(node, "DISK_LOST", "run varve quorum replace")
-                .orElseThrow();
-        reports.put(
-                node, WELL.toBuilder().addProblems(lost).setStarting(starting).build());
+        var report = WELL.toBuilder().setStarting(starting);
+        NodeProblems.addWarning(report, node, HealthReason.DISK_LOST, "run varve quorum replace");
+        reports.put(node, report.build());
         return this;
     }
 

@@ -15,6 +15,7 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.machine.Generations;
+import io.varve.proto.HealthReason;
 import io.varve.proto.internal.v1.InspectDiskResponse;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribeClusterResponse;
@@ -28,7 +29,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class HealthCheckTest {
 
@@ -56,8 +57,8 @@ class HealthCheckTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"DISK_FILLING", "SCRUB_OVERDUE"})
-    void shouldReportANewerNoticeSoThatNoOlderNodeTakesItForAProblem(String reason) {
+    @EnumSource(names = {"DISK_FILLING", "SCRUB_OVERDUE", "HEALING", "SCHEMAS_STALE"})
+    void shouldReportANoticeSoThatNoOlderNodeTakesItForAProblem(HealthReason reason) {
         become(whole());
         var report = InspectDiskResponse.newBuilder().setDisk(NodeDisk.getDefaultInstance());
         NodeProblems.addWarning(report, 2, reason, "something needs attention");
@@ -66,12 +67,12 @@ class HealthCheckTest {
         DescribeClusterResponse answer = describe(GOOD);
 
         assertThat(report.getProblemsList())
-                .as("what release 0.5.0 judges by its reason")
+                .as("what a node that does not know the reason takes for problems")
                 .isEmpty();
         assertThat(answer.getHealthy()).isTrue();
         assertThat(answer.getNoticesList())
                 .extracting(ClusterProblem::getReason, ClusterProblem::getSubject, ClusterProblem::getMessage)
-                .containsExactly(tuple(reason, "broker=2", "node 2: something needs attention"));
+                .containsExactly(tuple(reason.name(), "broker=2", "node 2: something needs attention"));
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.varve.broker.fixture.TestBroker;
 import io.varve.broker.fixture.TestDataPlane;
 import io.varve.broker.fixture.TestProducer;
 import io.varve.broker.security.Caller;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.GroupDescription;
 import io.varve.record.BatchCopy;
@@ -84,7 +85,7 @@ class TransactionExplanationsTest {
                 .isEmpty();
 
         assertThat(explain(Caller.cluster(), later)).singleElement().satisfies(found -> {
-            assertThat(TransactionExplanations.isNotice(found)).isTrue();
+            assertThat(HealthReason.severityOf(found)).isEqualTo(HealthReason.Severity.NOTICE);
             assertThat(found.getMessage())
                     .contains("orders:1 wait at offset 3 for transaction billing-7", "open for 43 s", "aborts it in");
             assertThat(found.getNextStep()).contains("`varve transaction abort billing-7`");
@@ -184,7 +185,7 @@ class TransactionExplanationsTest {
                         .singleElement()
                         .satisfies(found -> {
                             assertThat(found.getReason()).isEqualTo("TRANSACTION_MARKER_PENDING");
-                            assertThat(TransactionExplanations.isNotice(found)).isFalse();
+                            assertThat(HealthReason.severityOf(found)).isNotEqualTo(HealthReason.Severity.NOTICE);
                             assertThat(found.getMessage()).contains("transaction billing", "min.insync.replicas");
                             assertThat(found.getNextStep()).contains("`varve partition state orders:0`");
                         }));

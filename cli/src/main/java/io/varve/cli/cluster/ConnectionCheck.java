@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.cluster;
 
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.AdvertisedAddress;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribeClusterResponse;
@@ -75,14 +76,11 @@ final class ConnectionCheck {
     }
 
     private static ClusterProblem problem(AdvertisedAddress node, String error) {
-        return ClusterProblem.newBuilder()
-                .setReason("UNREACHABLE_FROM_CLIENT")
-                .setSubject("broker=" + node.getNodeId())
-                .setMessage("this machine cannot reach node %d at %s:%d (%s), although the node is running"
-                        .formatted(node.getNodeId(), node.getHost(), node.getPort(), error))
-                .setSinceMs(-1)
-                .setNextStep("check the firewall and the route from this machine, and the node's advertised address;"
-                        + " --no-connection-check skips this check")
-                .build();
+        return HealthReason.UNREACHABLE_FROM_CLIENT.finding(
+                "broker=" + node.getNodeId(),
+                "this machine cannot reach node %d at %s:%d (%s), although the node is running"
+                        .formatted(node.getNodeId(), node.getHost(), node.getPort(), error),
+                "check the firewall and the route from this machine, and the node's advertised address;"
+                        + " --no-connection-check skips this check");
     }
 }

@@ -3,6 +3,7 @@ package io.varve.cli.cluster;
 
 import io.varve.cli.Table;
 import io.varve.cli.Units;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribeClusterResponse;
 import io.varve.proto.v1.PartitionCounts;
@@ -27,8 +28,7 @@ final class HealthReport {
             text += "metadata    STALE%s: node %d has no contact with a quorum, so it has probed the nodes%n"
                     .formatted(ageMs < 0 ? "" : ", " + Units.span(ageMs) + " old", cluster.getNodeId());
         }
-        boolean isUnknown = cluster.getProblemsList().stream()
-                .anyMatch(problem -> problem.getReason().equals("PEERS_UNREACHABLE"));
+        boolean isUnknown = cluster.getProblemsList().stream().anyMatch(HealthReason.PEERS_UNREACHABLE::matches);
         text += isUnknown
                 ? "brokers     unknown: node %d reaches no other node%n".formatted(cluster.getNodeId())
                 : counts(cluster);

@@ -11,6 +11,7 @@ import io.varve.cli.PartitionName;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Units;
 import io.varve.client.VarveException;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.ExplainRequest;
 import io.varve.proto.v1.ExplainResponse;
@@ -140,14 +141,12 @@ public final class WhyCommand extends ReportCommand {
     }
 
     private static boolean isInUse(ExplainResponse mqtt) {
-        return mqtt.getNoticesList().stream()
-                .noneMatch(notice -> notice.getReason().equals("MQTT_NOT_USED"));
+        return mqtt.getNoticesList().stream().noneMatch(HealthReason.MQTT_NOT_USED::matches);
     }
 
     /** Without its coordinator, it is unknown whether the group exists. */
     private static boolean lacksCoordinator(ExplainResponse group) {
-        return group.getProblemsList().stream()
-                .anyMatch(problem -> problem.getReason().equals("COORDINATOR_NOT_AVAILABLE"));
+        return group.getProblemsList().stream().anyMatch(HealthReason.COORDINATOR_NOT_AVAILABLE::matches);
     }
 
     private static ExplainRequest.Builder node(String number) {

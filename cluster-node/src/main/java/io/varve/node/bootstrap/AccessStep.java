@@ -25,6 +25,7 @@ import io.varve.node.config.ListenerConfig;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.feature.NodeStep;
 import io.varve.node.health.NodeHealth;
+import io.varve.proto.HealthReason;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Objects;
@@ -150,7 +151,7 @@ final class AccessStep implements NodeStep {
         if (problem.isEmpty()) {
             health.clear(PROVIDER);
         } else {
-            health.warn(PROVIDER, "OIDC_PROVIDER_UNAVAILABLE", problem);
+            health.warn(PROVIDER, HealthReason.OIDC_PROVIDER_UNAVAILABLE, problem);
         }
     }
 

@@ -9,6 +9,7 @@ import io.varve.node.config.NodeConfig;
 import io.varve.node.config.SecurityConfig;
 import io.varve.node.feature.NodeStep;
 import io.varve.node.health.NodeHealth;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.NodeCertificate;
 import io.varve.transport.CertificateNames;
 import io.varve.transport.ClientCertificates;
@@ -241,7 +242,7 @@ final class CertificateStep implements NodeStep {
             LOG.atLevel(isError ? Level.ERROR : Level.WARN).log("{}", message);
         }
         problem = message;
-        health.warn(COMPONENT, isError ? "CERTIFICATE_PROBLEM" : "CERTIFICATE_EXPIRING", message);
+        health.warn(COMPONENT, isError ? HealthReason.CERTIFICATE_PROBLEM : HealthReason.CERTIFICATE_EXPIRING, message);
     }
 
     /** Returns the certificate chains that this node presents, beginning with the one for other nodes. */

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
-import io.varve.broker.diagnostics.NodeProblems;
 import io.varve.loop.LoopClock;
 import io.varve.metadata.Controller;
 import io.varve.metadata.MetadataQuorum;
@@ -20,6 +19,7 @@ import io.varve.node.control.NodeDialler;
 import io.varve.node.control.Voters;
 import io.varve.node.feature.NodeStep;
 import io.varve.node.health.NodeHealth;
+import io.varve.proto.HealthReason;
 import io.varve.proto.Uuids;
 import java.time.Duration;
 import java.util.List;
@@ -152,7 +152,7 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
             if (status.isEmpty()) {
                 health.clear(HEALING_COMPONENT);
             } else {
-                health.warn(HEALING_COMPONENT, NodeProblems.HEALING, status);
+                health.warn(HEALING_COMPONENT, HealthReason.HEALING, status);
             }
         });
         healing = support;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
-import io.varve.broker.admin.StaleMetadata;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.diagnostics.NodeProblems;
@@ -25,6 +24,7 @@ import io.varve.node.inspection.SettingDescriptions;
 import io.varve.node.metrics.NodeMetrics;
 import io.varve.node.partition.NodePartitions;
 import io.varve.node.upkeep.DiskWatch;
+import io.varve.proto.HealthReason;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.InspectDiskResponse;
 import io.varve.proto.internal.v1.InspectPartitionResponse;
@@ -183,7 +183,9 @@ final class NodeInspector implements LocalNodeState {
         return switch (state) {
             case LEADING ->
                 Optional.of(
-                        disk.refusal() != null ? "DISK_FULL" : metadataAge().isPresent() ? StaleMetadata.REASON : "ok");
+                        disk.refusal() != null
+                                ? "DISK_FULL"
+                                : metadataAge().isPresent() ? HealthReason.METADATA_STALE.name() : "ok");
             case STARTING, DEPOSED -> Optional.of("LEADER_NOT_AVAILABLE");
             case RESIGNED, FAILED -> Optional.of("KAFKA_STORAGE_ERROR");
             case IDLE, CLOSED, FOLLOWING, TRUNCATING -> Optional.empty();

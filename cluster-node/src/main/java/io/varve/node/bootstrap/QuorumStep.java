@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
-import io.varve.broker.inspection.NodeSurvey;
 import io.varve.metadata.MetadataQuorum;
 import io.varve.metadata.QuorumListener;
 import io.varve.metadata.VoterSet;
@@ -23,6 +22,7 @@ import io.varve.node.quorum.KnownVoters;
 import io.varve.node.quorum.VoteGrpcService;
 import io.varve.node.quorum.VoterChanges;
 import io.varve.node.quorum.VoterPoll;
+import io.varve.proto.HealthReason;
 import io.varve.proto.Uuids;
 import io.varve.storage.file.DescriptorShortage;
 import java.io.IOException;
@@ -388,11 +388,11 @@ final class QuorumStep implements NodeStep {
         String damaged = damage().problem();
         String unwritable = disk().problem();
         if (damaged != null) {
-            health.warn(VOTE, NodeSurvey.DISK_LOST, damaged);
+            health.warn(VOTE, HealthReason.DISK_LOST, damaged);
         } else if (unwritable != null && known().nodes().contains(self)) {
-            health.warn(VOTE, NodeSurvey.VOTER_CANNOT_WRITE, unwritable);
+            health.warn(VOTE, HealthReason.VOTER_CANNOT_WRITE, unwritable);
         } else if (hasPolledVoters && own == null && known().decided().on(self).isPresent()) {
-            health.warn(VOTE, NodeSurvey.DISK_LOST, damage().lostDisk());
+            health.warn(VOTE, HealthReason.DISK_LOST, damage().lostDisk());
         } else {
             health.clear(VOTE);
         }

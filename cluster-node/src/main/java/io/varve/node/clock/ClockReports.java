@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.clock;
 
-import io.varve.broker.diagnostics.NodeProblems;
 import io.varve.node.health.NodeHealth;
+import io.varve.proto.HealthReason;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -37,7 +37,7 @@ public final class ClockReports {
         }
         Optional<String> skew = skew(reading, offsetMillis, isVoter);
         skew.ifPresentOrElse(
-                message -> health.warn(COMPONENT, NodeProblems.CLOCK_SKEW, message), () -> health.clear(COMPONENT));
+                message -> health.warn(COMPONENT, HealthReason.CLOCK_SKEW, message), () -> health.clear(COMPONENT));
         if (skew.isPresent() && !isSkewed) {
             LOG.warn("this node's clock may be wrong: {}", skew.get());
         } else if (skew.isEmpty() && isSkewed) {

@@ -3,6 +3,7 @@ package io.varve.node.health;
 
 import io.varve.memory.StateMemory;
 import io.varve.memory.StateShare;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.record.Sizes;
 import io.varve.transport.DirectMemory.Failures;
@@ -164,7 +165,7 @@ public final class MemoryWatch {
 
     private ClusterProblem directProblem() {
         return problem(
-                "DIRECT_MEMORY_EXHAUSTED",
+                HealthReason.DIRECT_MEMORY_EXHAUSTED,
                 direct,
                 "node %d has run out of direct memory (failed allocations: %d)".formatted(nodeId, failedAllocations())
                         + directHolders.stream()
@@ -185,7 +186,7 @@ public final class MemoryWatch {
                 .map(each -> each.label() + " " + Sizes.of(memory.usedBytes(each)))
                 .collect(Collectors.joining(", "));
         return problem(
-                "STATE_MEMORY_EXHAUSTED",
+                HealthReason.STATE_MEMORY_EXHAUSTED,
                 shares.get(share.ordinal()),
                 "the memory of node %d for %s is exhausted (%s of %s, refusals: %d)%s; all shares draw from state.memory.bytes (%s), and hold: %s"
                         .formatted(
@@ -213,13 +214,7 @@ public final class MemoryWatch {
         };
     }
 
-    private ClusterProblem problem(String reason, Shortage shortage, String message, String nextStep) {
-        return ClusterProblem.newBuilder()
-                .setReason(reason)
-                .setSubject("broker=" + nodeId)
-                .setMessage(message)
-                .setSinceMs(shortage.sinceMillis(nanoTime.getAsLong()))
-                .setNextStep(nextStep)
-                .build();
+    private ClusterProblem problem(HealthReason reason, Shortage shortage, String message, String nextStep) {
+        return reason.finding("broker=" + nodeId, message, shortage.sinceMillis(nanoTime.getAsLong()), 0, nextStep);
     }
 }

@@ -2,6 +2,7 @@
 package io.varve.node.health;
 
 import io.varve.metadata.progress.ProgressView;
+import io.varve.proto.HealthReason;
 import io.varve.proto.internal.v1.LinkFailure;
 import io.varve.proto.internal.v1.ReplicaHole;
 import java.time.Duration;
@@ -24,11 +25,10 @@ public final class NodeHealth {
 
     private static final Logger LOG = LoggerFactory.getLogger(NodeHealth.class);
     private static final String CONTACT = "contact";
-    private static final String NO_QUORUM = "QUORUM_UNAVAILABLE";
 
     private final Map<String, Problem> problems = new ConcurrentSkipListMap<>();
     private final Map<String, Problem> fatal = new ConcurrentSkipListMap<>();
-    private final Map<String, Problem> warnings = new ConcurrentSkipListMap<>();
+    private final Map<String, Warning> warnings = new ConcurrentSkipListMap<>();
     private volatile LongSupplier replicasBehind = () -> 0; // volatile: set at the start, read by HTTP threads
     private volatile BooleanSupplier isStalled = () -> false; // volatile: the same
     private volatile boolean hasCaughtUp; // volatile: shared by HTTP threads
@@ -44,12 +44,15 @@ public final class NodeHealth {
     private volatile ProgressView progress = ProgressView.HEALTHY; // volatile: set by the progress monitor
 
     /**
-     * A problem or a warning of one component.
+     * What keeps one component from being ready.
      *
-     * @param reason a constant, for programs: STARTING, DISK_FULL, ...
+     * @param reason a constant, for programs: STARTING, CUT_OFF, ...
      * @param message a sentence, for people
      */
     public record Problem(String component, String reason, String message) {}
+
+    /** What the health check reports of a component that still serves. */
+    public record Warning(String component, HealthReason reason, String message) {}
 
     /** Reports a problem that makes the node unready. It replaces the component's previous problem. */
     public void report(String component, String reason, String message) {
@@ -57,11 +60,11 @@ public final class NodeHealth {
     }
 
     /** Reports a warning, which does not affect readiness. It replaces the component's previous warning. */
-    public void warn(String component, String reason, String message) {
-        if (reason.equals(NO_QUORUM) && !hasWarning(NO_QUORUM)) {
+    public void warn(String component, HealthReason reason, String message) {
+        if (reason == HealthReason.QUORUM_UNAVAILABLE && !hasWarning(reason)) {
             leaderLostNanos = OptionalLong.of(System.nanoTime());
         }
-        warnings.put(component, new Problem(component, reason, message));
+        warnings.put(component, new Warning(component, reason, message));
     }
 
     /** Removes the component's problem and its warning. */
@@ -70,12 +73,12 @@ public final class NodeHealth {
         warnings.remove(component);
     }
 
-    public List<Problem> warnings() {
+    public List<Warning> warnings() {
         return List.copyOf(warnings.values());
     }
 
-    public boolean hasWarning(String reason) {
-        return warnings.values().stream().anyMatch(warning -> warning.reason().equals(reason));
+    public boolean hasWarning(HealthReason reason) {
+        return warnings.values().stream().anyMatch(warning -> warning.reason() == reason);
     }
 
     /** @param silence how long the controller had not answered when the node noticed it */
@@ -94,7 +97,7 @@ public final class NodeHealth {
 
     /** Returns how long this node's voter has been warning that it knows no leader; empty if it does not. */
     public Optional<Duration> leaderSilence() {
-        return hasWarning(NO_QUORUM) ? since(leaderLostNanos) : Optional.empty();
+        return hasWarning(HealthReason.QUORUM_UNAVAILABLE) ? since(leaderLostNanos) : Optional.empty();
     }
 
     private static Optional<Duration> since(OptionalLong nanos) {

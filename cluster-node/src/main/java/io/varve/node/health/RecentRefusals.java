@@ -2,6 +2,7 @@
 package io.varve.node.health;
 
 import io.varve.broker.security.ClientText;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.ClusterProblem;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,28 +23,22 @@ public final class RecentRefusals {
 
     private static final int TEXT_CHARS_MAX = 500;
 
-    /** A constant's name is the reason of its notice. */
     public enum Kind {
-        BATCH_TOO_LARGE(
-                "record batches", "raise the topic's max.message.bytes, or make the client send smaller batches"),
-        CONNECTIONS_PER_ADDRESS(
-                "connections", "raise connections.per.address if many clients share a gateway or a load balancer"),
-        OPEN_FILE_LIMIT("connections", "close idle connections, or raise the limit on open files and restart the node"),
-        MQTT_PACKET_TOO_LARGE("MQTT packets", "raise the limit that the message names, on every node"),
-        MQTT_CONNECTION_REFUSED("MQTT connections", "raise the limit that the message names, or add nodes"),
-        MQTT_SUBSCRIPTION_REFUSED(
-                "MQTT subscriptions", "`varve why mqtt-client/ID` names a limit, and `varve acl denied` an ACL"),
-        MQTT_PUBLISH_REFUSED("MQTT publishes", "raise the limit that the message names, or slow the publishers down"),
-        MQTT_RETAINED_LIMIT(
-                "retained MQTT messages",
-                "raise the limit that the message names, or run `varve mqtt retained delete`");
+        BATCH_TOO_LARGE(HealthReason.BATCH_TOO_LARGE, "record batches"),
+        CONNECTIONS_PER_ADDRESS(HealthReason.CONNECTIONS_PER_ADDRESS, "connections"),
+        OPEN_FILE_LIMIT(HealthReason.OPEN_FILE_LIMIT, "connections"),
+        MQTT_PACKET_TOO_LARGE(HealthReason.MQTT_PACKET_TOO_LARGE, "MQTT packets"),
+        MQTT_CONNECTION_REFUSED(HealthReason.MQTT_CONNECTION_REFUSED, "MQTT connections"),
+        MQTT_SUBSCRIPTION_REFUSED(HealthReason.MQTT_SUBSCRIPTION_REFUSED, "MQTT subscriptions"),
+        MQTT_PUBLISH_REFUSED(HealthReason.MQTT_PUBLISH_REFUSED, "MQTT publishes"),
+        MQTT_RETAINED_LIMIT(HealthReason.MQTT_RETAINED_LIMIT, "retained MQTT messages");
 
+        private final HealthReason reason;
         private final String things;
-        private final String nextStep;
 
-        Kind(String things, String nextStep) {
+        Kind(HealthReason reason, String things) {
+            this.reason = reason;
             this.things = things;
-            this.nextStep = nextStep;
         }
     }
 
@@ -72,7 +67,7 @@ public final class RecentRefusals {
         Series series = add(kind, count, description);
         if (series.lastNanos - series.nextLogNanos >= 0) {
             series.nextLogNanos = series.lastNanos + LOG_INTERVAL.toNanos();
-            log.accept(message(kind, series) + "; " + kind.nextStep);
+            log.accept(message(kind, series) + "; " + kind.reason.advice(nodeId));
         }
     }
 
@@ -97,13 +92,12 @@ public final class RecentRefusals {
         long now = nanoTime.getAsLong();
         byKind.values().removeIf(series -> isOver(series, now));
         List<ClusterProblem> notices = new ArrayList<>();
-        byKind.forEach((kind, series) -> notices.add(ClusterProblem.newBuilder()
-                .setReason(kind.name())
-                .setSubject("broker=" + nodeId)
-                .setMessage(message(kind, series))
-                .setSinceMs(Duration.ofNanos(now - series.firstNanos).toMillis())
-                .setNextStep(kind.nextStep)
-                .build()));
+        byKind.forEach((kind, series) -> notices.add(kind.reason.finding(
+                "broker=" + nodeId,
+                message(kind, series),
+                Duration.ofNanos(now - series.firstNanos).toMillis(),
+                0,
+                kind.reason.advice(nodeId))));
         return notices;
     }
 

@@ -4,7 +4,6 @@ package io.varve.node.metrics;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.varve.broker.inspection.NodeSurvey;
 import io.varve.node.clock.ClusterClock;
 import io.varve.node.health.NodeHealth;
 import io.varve.node.logging.NodeLogging;
@@ -14,6 +13,7 @@ import io.varve.node.upkeep.DiskForecast;
 import io.varve.node.upkeep.DiskWatch;
 import io.varve.node.upkeep.Scrubber;
 import io.varve.node.upkeep.TaskHealth;
+import io.varve.proto.HealthReason;
 import io.varve.replication.BackgroundPace;
 import io.varve.storage.Chunk;
 import io.varve.storage.DataDirectory;
@@ -37,7 +37,7 @@ public final class NodeGauges {
         gauge(
                 "varve.voter.unwritable",
                 "1 while this node's voter is stopped because it cannot write to its disk, otherwise 0.",
-                () -> health.hasWarning(NodeSurvey.VOTER_CANNOT_WRITE) ? 1 : 0);
+                () -> health.hasWarning(HealthReason.VOTER_CANNOT_WRITE) ? 1 : 0);
     }
 
     /** @param directory any directory on the watched disk */

@@ -4,6 +4,7 @@ package io.varve.node.quorum;
 import io.varve.metadata.VoterSet;
 import io.varve.node.config.VoterAddress;
 import io.varve.node.health.NodeHealth;
+import io.varve.proto.HealthReason;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -64,7 +65,7 @@ public final class LeaderWatch implements Runnable {
             warned = true;
             health.warn(
                     component,
-                    "QUORUM_UNAVAILABLE",
+                    HealthReason.QUORUM_UNAVAILABLE,
                     ("the metadata quorum has had no leader for %d s; %d of its voters %s must be running and able"
                                     + " to reach each other")
                             .formatted(

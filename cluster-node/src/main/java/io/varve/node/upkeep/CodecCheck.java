@@ -2,6 +2,7 @@
 package io.varve.node.upkeep;
 
 import io.varve.node.health.NodeHealth;
+import io.varve.proto.HealthReason;
 import io.varve.record.BatchCodec;
 import io.varve.record.CodecMissingException;
 import java.io.IOException;
@@ -25,7 +26,6 @@ public record CodecCheck(NodeHealth health) implements Runnable {
 
     private static final Logger LOG = LoggerFactory.getLogger(CodecCheck.class);
     private static final String COMPONENT = "codecs";
-    private static final String REASON = "UNSUPPORTED_COMPRESSION_TYPE";
 
     /** The names have a random part, so an installed library does not match. */
     private static final Pattern UNPACKED_LIBRARY =
@@ -43,7 +43,7 @@ public record CodecCheck(NodeHealth health) implements Runnable {
                             + " individual records: %s")
                     .formatted(names, missing.get(0).getMessage());
             LOG.error("{}", message);
-            health.warn(COMPONENT, REASON, message);
+            health.warn(COMPONENT, HealthReason.UNSUPPORTED_COMPRESSION_TYPE, message);
         }
         deleteUnpackedLibraries();
     }

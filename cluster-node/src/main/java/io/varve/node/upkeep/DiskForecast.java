@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.upkeep;
 
-import io.varve.broker.diagnostics.NodeProblems;
 import io.varve.node.health.NodeHealth;
+import io.varve.proto.HealthReason;
 import io.varve.record.Sizes;
 import java.time.Duration;
 import org.slf4j.Logger;
@@ -55,7 +55,7 @@ public final class DiskForecast {
                                 Sizes.of(Math.round(trend.bytesPerSecond() * 3600)),
                                 rounded(seconds),
                                 Sizes.of(hardFreeBytes, freeBytes));
-        health.warn(COMPONENT, NodeProblems.DISK_FILLING, message);
+        health.warn(COMPONENT, HealthReason.DISK_FILLING, message);
         if (!hadNotice) {
             LOG.warn("this node is running out of space: {}", message);
         }

@@ -5,6 +5,7 @@ import io.varve.broker.data.AppendGate;
 import io.varve.metadata.DiskSpace;
 import io.varve.node.config.DiskConfig;
 import io.varve.node.health.NodeHealth;
+import io.varve.proto.HealthReason;
 import io.varve.record.Sizes;
 import io.varve.replication.DiskShortage;
 import io.varve.storage.LogException;
@@ -222,7 +223,7 @@ public final class DiskWatch implements AppendGate {
     }
 
     private void warn(State state, String message) {
-        health.warn(COMPONENT, state == State.FULL ? "DISK_FULL" : "DISK_NEARLY_FULL", message);
+        health.warn(COMPONENT, state == State.FULL ? HealthReason.DISK_FULL : HealthReason.DISK_NEARLY_FULL, message);
     }
 
     private String message(State state, long free) {

@@ -3,6 +3,7 @@ package io.varve.node.upkeep;
 
 import io.varve.node.config.ScrubConfig;
 import io.varve.node.health.NodeHealth;
+import io.varve.proto.HealthReason;
 import io.varve.replication.MissingSnapshots;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.LogException;
@@ -32,9 +33,6 @@ import org.slf4j.LoggerFactory;
  * continues its pass or its pause (H4, H22). <i>Thread-safe</i>; steps are confined to one thread.
  */
 public final class Scrubber implements Job {
-
-    /** The reason of the notice for a pass that takes too long. */
-    public static final String OVERDUE = "SCRUB_OVERDUE";
 
     /** Adds the first missing producer snapshot of a log above an offset. */
     public interface SnapshotAdder {
@@ -174,7 +172,7 @@ public final class Scrubber implements Job {
         if (seconds > 0 && seconds != before) {
             health.warn(
                     COMPONENT,
-                    OVERDUE,
+                    HealthReason.SCRUB_OVERDUE,
                     "its scrub pass has taken " + TimeUnit.MILLISECONDS.toHours(runningMillis)
                             + " hours instead of at most " + PASS_MAX.toHours() + ", with " + leftInPass
                             + " logs left, so damage may stay undetected");

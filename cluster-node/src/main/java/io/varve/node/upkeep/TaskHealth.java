@@ -3,6 +3,7 @@ package io.varve.node.upkeep;
 
 import io.varve.metadata.runtime.TaskWatch;
 import io.varve.node.health.NodeHealth;
+import io.varve.proto.HealthReason;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
@@ -10,9 +11,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Counts the failures of the node's periodic tasks. A failed task is a health warning until it succeeds again. <i>Thread-safe.</i> */
 public final class TaskHealth implements TaskWatch {
-
-    /** The reason of a failing task's warning. */
-    public static final String REASON = "TASK_FAILED";
 
     private final NodeHealth health;
     private final Set<String> failing = ConcurrentHashMap.newKeySet();
@@ -29,7 +27,7 @@ public final class TaskHealth implements TaskWatch {
             failures.increment();
             health.warn(
                     "task " + task,
-                    REASON,
+                    HealthReason.TASK_FAILED,
                     "the periodic task '%s' failed and will be retried: %s".formatted(task, describe(failure)));
         } else if (failing.remove(task)) {
             health.clear("task " + task);

@@ -55,8 +55,8 @@ class FeatureTest {
                     .untilAsserted(() -> assertThat(node.cluster()
                                     .describeCluster(DescribeClusterRequest.getDefaultInstance())
                                     .getProblemsList())
-                            .extracting(ClusterProblem::getReason)
-                            .contains("TALLY_NOT_EMPTY"));
+                            .extracting(ClusterProblem::getMessage)
+                            .anyMatch(message -> message.contains("the tally has 1 marks")));
         }
     }
 

@@ -82,7 +82,7 @@ class ClusterTimeTest {
         var health = new NodeHealth();
         ClockReading reading = running.get(node).reading();
         new ClockReports(health).update(reading, 0, reading.offsetMillis(local(node), nanos()), true);
-        return health.warnings().stream().map(NodeHealth.Problem::message).toList();
+        return health.warnings().stream().map(NodeHealth.Warning::message).toList();
     }
 
     @ParameterizedTest

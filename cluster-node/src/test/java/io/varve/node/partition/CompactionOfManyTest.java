@@ -17,6 +17,7 @@ import io.varve.node.upkeep.DiskWatch;
 import io.varve.node.upkeep.Job;
 import io.varve.node.upkeep.Maintenance;
 import io.varve.node.upkeep.TaskHealth;
+import io.varve.proto.HealthReason;
 import io.varve.replication.BackgroundPace;
 import io.varve.replication.LoopGroup;
 import io.varve.replication.Partition;
@@ -79,7 +80,7 @@ class CompactionOfManyTest {
             assertThat(tasks.failures()).isPositive();
             assertThat(health.isReady()).isTrue();
             assertThat(health.warnings()).singleElement().satisfies(warning -> {
-                assertThat(warning.reason()).isEqualTo("TASK_FAILED");
+                assertThat(warning.reason()).isEqualTo(HealthReason.TASK_FAILED);
                 assertThat(warning.message())
                         .contains("task 'compaction' failed", "3 partitions could not be compacted", "zstd");
             });

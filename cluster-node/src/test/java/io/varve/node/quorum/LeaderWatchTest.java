@@ -7,6 +7,7 @@ import io.varve.node.config.HostPort;
 import io.varve.node.config.QuorumConfig;
 import io.varve.node.config.VoterAddress;
 import io.varve.node.health.NodeHealth;
+import io.varve.proto.HealthReason;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -34,7 +35,7 @@ class LeaderWatchTest {
 
         check(1);
         assertThat(health.warnings()).singleElement().satisfies(w -> {
-            assertThat(w.reason()).isEqualTo("QUORUM_UNAVAILABLE");
+            assertThat(w.reason()).isEqualTo(HealthReason.QUORUM_UNAVAILABLE);
             assertThat(w.message()).contains("no leader for 3 s").contains("1@h:7173:7172");
         });
         assertThat(health.isReady()).isTrue();

@@ -22,6 +22,7 @@ import io.varve.node.config.FeatureSettings;
 import io.varve.node.config.SettingKey;
 import io.varve.node.feature.Feature;
 import io.varve.node.feature.FeatureContext;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.ClusterProblem;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -70,14 +71,15 @@ public final class TallyFeature implements Feature.WithTopic {
         Gauge.builder("tally.marks", marks::get).register(node.metrics().registry());
         node.every("checking the tally", Duration.ofMillis(20), () -> {
             if (marks.get() > 0) {
-                node.health().warn(name(), "TALLY_NOT_EMPTY", "the tally has " + marks + " marks");
+                // A real feature adds reasons of its own to HealthReason.
+                node.health().warn(name(), HealthReason.TASK_FAILED, "the tally has " + marks + " marks");
             }
         });
     }
 
     @Override
     public TopicPurpose purpose() {
-        return new TopicPurpose(TOPIC.name(), "TALLY_TOPIC_FEW_REPLICAS", "tallies", "marks");
+        return new TopicPurpose(TOPIC.name(), HealthReason.OFFSETS_TOPIC_FEW_REPLICAS, "tallies", "marks");
     }
 
     @Override

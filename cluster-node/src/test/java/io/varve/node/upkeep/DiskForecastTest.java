@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import io.varve.node.health.NodeHealth;
+import io.varve.proto.HealthReason;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntToLongFunction;
@@ -30,7 +31,7 @@ class DiskForecastTest {
         assertThat(first).isEqualTo(90);
         assertThat(forecast.secondsLeft()).isCloseTo(18 * 3600, withinPercentage(1));
         assertThat(health.warnings()).singleElement().satisfies(notice -> {
-            assertThat(notice.reason()).isEqualTo("DISK_FILLING");
+            assertThat(notice.reason()).isEqualTo(HealthReason.DISK_FILLING);
             assertThat(notice.message())
                     .isEqualTo("its disk has 19 GiB free and loses 1.0 GiB per hour, so appends will be refused in"
                             + " about 18 hours, at disk.watermark.hard.bytes (1 GiB)");

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.node.config.DiskConfig;
 import io.varve.node.health.NodeHealth;
+import io.varve.proto.HealthReason;
 import io.varve.replication.DiskShortage;
 import io.varve.storage.LogException;
 import java.nio.file.Path;
@@ -27,10 +28,10 @@ class DiskWatchTest {
     void shouldWarnBelowTheSoftAndRefuseBelowTheHardWatermark() {
         disk.update(1999);
         assertThat(disk.refusal()).isNull();
-        assertThat(health.warnings()).singleElement().extracting("reason").isEqualTo("DISK_NEARLY_FULL");
+        assertThat(health.warnings()).singleElement().extracting("reason").isEqualTo(HealthReason.DISK_NEARLY_FULL);
 
         disk.update(799);
-        assertThat(health.warnings()).singleElement().extracting("reason").isEqualTo("DISK_FULL");
+        assertThat(health.warnings()).singleElement().extracting("reason").isEqualTo(HealthReason.DISK_FULL);
         assertThat(health.isReady()).as("reads go on").isTrue();
     }
 
@@ -172,7 +173,7 @@ class DiskWatchTest {
         disk.update(1 << 20, Optional.of("Disk quota exceeded"));
 
         assertThat(disk.refusal()).contains("/var/lib/varve", "Disk quota exceeded");
-        assertThat(health.warnings()).singleElement().extracting("reason").isEqualTo("DISK_FULL");
+        assertThat(health.warnings()).singleElement().extracting("reason").isEqualTo(HealthReason.DISK_FULL);
         disk.update(1 << 20, Optional.empty());
         assertThat(notifications).hasSize(2).endsWith(Optional.empty());
         assertThat(notifications.getFirst().orElseThrow())

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.varve.node.config.ScrubConfig;
 import io.varve.node.health.NodeHealth;
+import io.varve.proto.HealthReason;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import io.varve.replication.MissingSnapshots;
@@ -152,7 +153,7 @@ class ScrubberTest {
         scrubber.step(Math.min(rate, 1 << 20));
         assertThat(scrubber.overdueSeconds()).isEqualTo(7200);
         assertThat(health.warnings()).singleElement().satisfies(warning -> {
-            assertThat(warning.reason()).isEqualTo(Scrubber.OVERDUE);
+            assertThat(warning.reason()).isEqualTo(HealthReason.SCRUB_OVERDUE);
             assertThat(warning.message()).contains("170 hours", "168", "3 logs left");
         });
 

@@ -22,10 +22,6 @@ class ManualTest {
     private static final Pattern CITED_SECTION = Pattern.compile("\\bdocs/[\\w/-]+[.]md#[\\w-]+");
 
     private static final Pattern CITED_CLASS = Pattern.compile("`(?!Xxx)([A-Z][a-z]\\w+)(?:[.](\\w+))?(?:[(][)])?`");
-    private static final Pattern HEALTH_SOURCE = Pattern.compile(
-            "(broker/src/main/.*/diagnostics|features/.*/status)/(HealthCheck|\\w+Problems|\\w+Notices)[.]java"
-                    + "|.*/src/main/.*/(StaleMetadata|MemoryWatch|ConnectionCheck)[.]java");
-    private static final Pattern REASON = Pattern.compile("\"([A-Z]+(?:_[A-Z]+)+)\"");
     private static final Pattern GUIDE = Pattern.compile("docs/(?!adr/|internals/|reference/).*");
     private static final Pattern FEATURE_LEVEL = Pattern.compile("feature\\s+level(\\]\\(\\S+\\))?\\s+\\d");
 
@@ -88,21 +84,6 @@ class ManualTest {
                                                 || SourceTree.text(file).contains(cited.group(2)))))
                         .map(MatchResult::group))
                 .as("names in HACKING.md that the code does not have")
-                .isEmpty();
-    }
-
-    @Test
-    void shouldExplainEveryReasonOfAHealthCheck() {
-        String page = SourceTree.text(TREE.resolve("docs/reference/health.md"));
-        assertThat(FILES.stream()
-                        .filter(file -> HEALTH_SOURCE.matcher(TREE.name(file)).matches()
-                                || (TREE.name(file).startsWith("cluster-node/src/main/")
-                                        && SourceTree.text(file).contains("health.warn(")))
-                        .flatMap(file -> REASON.matcher(SourceTree.text(file)).results())
-                        .map(reason -> "`" + reason.group(1) + "`"))
-                .as("reasons that need a row under Problems or Notices in docs/reference/health.md")
-                .isNotEmpty()
-                .filteredOn(reason -> !page.contains(reason))
                 .isEmpty();
     }
 

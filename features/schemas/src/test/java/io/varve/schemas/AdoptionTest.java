@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.broker.error.BrokerException;
-import io.varve.broker.schema.SchemaWarning;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.NewTopicSpec;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.SchemaRegistryDescription;
 import io.varve.proto.v1.SetSchemaTopicRequest;
 import java.util.List;
@@ -57,7 +57,7 @@ class AdoptionTest {
                 .getRegistry();
     }
 
-    private Set<SchemaWarning> warnings() {
+    private Set<HealthReason> warnings() {
         return RegistryHealth.check(node.registry.tail(), TestRegistry.LIMIT_BYTES, node.image.get(), 1)
                 .keySet();
     }
@@ -78,7 +78,7 @@ class AdoptionTest {
                         "a", "{'type':'record','name':'R','fields':[{'name':'x-1','type':'int','default':null}]}"))
                 .isEqualTo("{'id':7}");
         assertThat(node.register("b", "'int'")).startsWith("42205").contains("varve schema adopt _schemas");
-        assertThat(warnings()).containsExactly(SchemaWarning.SCHEMAS_READ_ONLY);
+        assertThat(warnings()).containsExactly(HealthReason.SCHEMAS_READ_ONLY);
     }
 
     @Test
@@ -110,7 +110,7 @@ class AdoptionTest {
         put("c", "", 7, "'long'");
 
         assertThatThrownBy(() -> choose(true, false)).hasMessageContaining("was not adopted");
-        assertThat(warnings()).contains(SchemaWarning.SCHEMAS_SKIPPED);
+        assertThat(warnings()).contains(HealthReason.SCHEMAS_SKIPPED);
         assertThat(String.join("\n", choose(true, true).getFindingsList()))
                 .hasLineCount(4)
                 .contains("garbage", "alias", "context", "share the id 7");
@@ -184,7 +184,7 @@ class AdoptionTest {
 
         assertThat(List.of(node.call("GET /subjects"), node.call("GET /schemas/ids/7")))
                 .allMatch(refusal -> refusal.matches("503 .*VARVE_MEMORY"));
-        assertThat(warnings()).contains(SchemaWarning.SCHEMAS_NOT_LOADED);
+        assertThat(warnings()).contains(HealthReason.SCHEMAS_NOT_LOADED);
         assertThatThrownBy(() -> choose(false, false))
                 .cause()
                 .isInstanceOfSatisfying(

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.varve.broker.schema.SchemaWarning;
 import io.varve.broker.security.Caller;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.CheckSchemaRequest;
 import io.varve.proto.v1.DiffSchemaVersionsRequest;
 import io.varve.proto.v1.EncodeValuesRequest;
@@ -217,7 +217,7 @@ class SchemaRegistryTest {
                 .startsWith("42205")
                 .contains("limit is " + Sizes.of(TestRegistry.LIMIT_BYTES));
         assertThat(RegistryHealth.check(node.registry.tail(), TestRegistry.LIMIT_BYTES, node.image.get(), 1))
-                .containsOnlyKeys(SchemaWarning.SCHEMAS_NEARLY_FULL);
+                .containsOnlyKeys(HealthReason.SCHEMAS_NEARLY_FULL);
         node.call("DELETE /subjects/a");
         node.call("DELETE /subjects/a?permanent=true");
         assertThat(node.register("c", large.apply(480_002))).isEqualTo("{'id':3}");

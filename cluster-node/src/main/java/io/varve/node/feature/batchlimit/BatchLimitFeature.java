@@ -2,12 +2,12 @@
 package io.varve.node.feature.batchlimit;
 
 import io.varve.broker.admin.BatchLimit;
-import io.varve.broker.diagnostics.NodeProblems;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.node.feature.Feature;
 import io.varve.node.feature.FeatureContext;
+import io.varve.proto.HealthReason;
 import io.varve.record.Sizes;
 import java.time.Duration;
 import java.util.Comparator;
@@ -40,7 +40,7 @@ public final class BatchLimitFeature implements Feature {
             imageChanged(); // This repeats a publication that has failed.
             warning(node.image(), limit)
                     .ifPresentOrElse(
-                            message -> node.health().warn(name(), NodeProblems.BATCH_LIMIT_LOW, message),
+                            message -> node.health().warn(name(), HealthReason.BATCH_LIMIT_LOW, message),
                             () -> node.health().clear(name()));
         });
     }

@@ -17,6 +17,7 @@ import io.varve.node.config.SettingValues;
 import io.varve.node.feature.Feature;
 import io.varve.node.feature.FeatureContext;
 import io.varve.node.inspection.InspectionServices;
+import io.varve.proto.HealthReason;
 import io.varve.proto.internal.v1.GroupForwardServiceGrpc;
 import java.time.Duration;
 import java.util.List;
@@ -177,7 +178,8 @@ public final class GroupsFeature implements Feature.WithTopic {
 
     @Override
     public TopicPurpose purpose() {
-        return new TopicPurpose(GroupCoordinator.TOPIC, "OFFSETS_TOPIC_FEW_REPLICAS", "consumer groups", "offsets");
+        return new TopicPurpose(
+                GroupCoordinator.TOPIC, HealthReason.OFFSETS_TOPIC_FEW_REPLICAS, "consumer groups", "offsets");
     }
 
     @Override
@@ -220,7 +222,7 @@ public final class GroupsFeature implements Feature.WithTopic {
             node.health()
                     .warn(
                             "groups",
-                            "GROUPS_EVICTED",
+                            HealthReason.GROUPS_EVICTED,
                             "memory for groups was short, so the longest-idle groups were evicted with their offsets: "
                                     + count + " since the node started");
         } else if (count > 0 && System.nanoTime() - evictedNanos > EVICTION_REPORTED.toNanos()) {

@@ -19,6 +19,7 @@ import io.varve.mqttcoordinator.link.MqttView;
 import io.varve.node.feature.Feature;
 import io.varve.node.feature.FeatureContext;
 import io.varve.node.peer.PeerChannels;
+import io.varve.proto.HealthReason;
 import java.security.SecureRandom;
 import java.util.Objects;
 import java.util.concurrent.ExecutorService;
@@ -93,7 +94,8 @@ public final class MqttFeature implements Feature.WithTopic {
 
     @Override
     public TopicPurpose purpose() {
-        return new TopicPurpose(MqttNode.STATE_TOPIC, "MQTT_STATE_TOPIC_FEW_REPLICAS", "MQTT clients", "sessions");
+        return new TopicPurpose(
+                MqttNode.STATE_TOPIC, HealthReason.MQTT_STATE_TOPIC_FEW_REPLICAS, "MQTT clients", "sessions");
     }
 
     @Override

@@ -20,6 +20,7 @@ import io.varve.grpc.data.QueueForwardService;
 import io.varve.node.feature.Feature;
 import io.varve.node.feature.FeatureContext;
 import io.varve.node.partition.HostedPartition;
+import io.varve.proto.HealthReason;
 import io.varve.proto.internal.v1.QueueForwardServiceGrpc;
 import io.varve.proto.internal.v1.QueueStateServiceGrpc;
 import io.varve.queue.QueueCoordinator;
@@ -88,7 +89,7 @@ public final class QueuesFeature implements Feature.WithTopic {
     @Override
     public TopicPurpose purpose() {
         return new TopicPurpose(
-                QueueStates.TOPIC.name(), "QUEUE_STATE_TOPIC_FEW_REPLICAS", "queues", "acknowledgements");
+                QueueStates.TOPIC.name(), HealthReason.QUEUE_STATE_TOPIC_FEW_REPLICAS, "queues", "acknowledgements");
     }
 
     @Override

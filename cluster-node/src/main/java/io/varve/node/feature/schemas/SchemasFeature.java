@@ -3,12 +3,12 @@ package io.varve.node.feature.schemas;
 
 import io.grpc.ServiceDescriptor;
 import io.varve.broker.Broker;
-import io.varve.broker.schema.SchemaWarning;
 import io.varve.grpc.call.ServiceBinder;
 import io.varve.metadata.Controller;
 import io.varve.node.config.MemoryPlan;
 import io.varve.node.feature.Feature;
 import io.varve.node.feature.FeatureContext;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.AlterSchemaConfigResponse;
 import io.varve.proto.v1.DeleteSchemasResponse;
 import io.varve.proto.v1.RegisterSchemaResponse;
@@ -130,14 +130,13 @@ public final class SchemasFeature implements Feature {
             return;
         }
         started.tail().refresh();
-        Map<SchemaWarning, String> found =
-                RegistryHealth.check(started.tail(), limitBytes, node.image(), node.nodeId());
-        for (SchemaWarning warning : SchemaWarning.values()) {
+        Map<HealthReason, String> found = RegistryHealth.check(started.tail(), limitBytes, node.image(), node.nodeId());
+        for (HealthReason warning : RegistryHealth.REASONS) {
             String message = found.get(warning);
             if (message == null) {
                 node.health().clear(warning.name());
             } else {
-                node.health().warn(warning.name(), warning.name(), message);
+                node.health().warn(warning.name(), warning, message);
             }
         }
     }

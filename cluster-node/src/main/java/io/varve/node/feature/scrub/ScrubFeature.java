@@ -6,7 +6,6 @@ import io.micrometer.core.instrument.Gauge;
 import io.varve.broker.Broker;
 import io.varve.broker.admin.ScrubAdmin;
 import io.varve.broker.diagnostics.HoleProblems;
-import io.varve.broker.inspection.NodeSurvey;
 import io.varve.grpc.call.ServiceBinder;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.node.feature.Feature;
@@ -14,6 +13,7 @@ import io.varve.node.feature.FeatureContext;
 import io.varve.node.feature.repair.RepairFeature;
 import io.varve.node.health.NodeHealth;
 import io.varve.node.repair.HoleRepair;
+import io.varve.proto.HealthReason;
 import io.varve.proto.internal.v1.DescribeHolesRequest;
 import io.varve.proto.v1.ScrubServiceGrpc;
 import java.util.function.Supplier;
@@ -69,7 +69,7 @@ public record ScrubFeature(FeatureContext node, RepairFeature repair) implements
     static long damagedReplicas(MetadataImage image, int nodeId, NodeHealth health) {
         return image.damagedReplicas(nodeId).size()
                 + health.warnings().stream()
-                        .filter(warning -> warning.reason().equals(NodeSurvey.DISK_LOST))
+                        .filter(warning -> warning.reason() == HealthReason.DISK_LOST)
                         .count();
     }
 

@@ -3,13 +3,13 @@ package io.varve.node.feature.tiering;
 
 import io.grpc.ServiceDescriptor;
 import io.varve.broker.Broker;
-import io.varve.broker.diagnostics.NodeProblems;
 import io.varve.broker.error.BrokerException;
 import io.varve.grpc.call.ServiceBinder;
 import io.varve.loop.Loop;
 import io.varve.metadata.image.ClusterConfigs;
 import io.varve.node.feature.Feature;
 import io.varve.node.feature.FeatureContext;
+import io.varve.proto.HealthReason;
 import io.varve.proto.internal.v1.BackupServiceGrpc;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.RemoteServiceGrpc;
@@ -100,8 +100,8 @@ public final class BackupFeature implements Feature {
                 port,
                 new SecureRandom());
         node.every("checking the backups", Duration.ofSeconds(1), () -> {
-            warn("checkpoints", NodeProblems.CHECKPOINT_STALE, status().checkpointWarning());
-            warn("restore", NodeProblems.RESTORE_STALLED, status().restoreWarning());
+            warn("checkpoints", HealthReason.CHECKPOINT_STALE, status().checkpointWarning());
+            warn("restore", HealthReason.RESTORE_STALLED, status().restoreWarning());
         });
     }
 
@@ -110,7 +110,7 @@ public final class BackupFeature implements Feature {
         return started == null ? Backups.Status.NONE : started.status();
     }
 
-    private void warn(String component, String reason, String warning) {
+    private void warn(String component, HealthReason reason, String warning) {
         if (warning.isEmpty()) {
             node.health().clear(component);
         } else {

@@ -2,10 +2,10 @@
 package io.varve.node.feature.transactions;
 
 import io.varve.broker.checkpoint.NamedPartition;
-import io.varve.broker.diagnostics.NodeProblems;
 import io.varve.loop.Ages;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.node.health.NodeHealth;
+import io.varve.proto.HealthReason;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +35,7 @@ public record HangingTransactionCheck(NodeHealth health, Duration maxTimeout) {
         }
         health.warn(
                 COMPONENT,
-                NodeProblems.HANGING_TRANSACTION,
+                HealthReason.HANGING_TRANSACTION,
                 "a transaction has blocked the committed readers of "
                         + hanging.get(0).getKey() + " for "
                         + ages.of(hanging.get(0).getValue()) / 1000 + " s, although the longest timeout is "

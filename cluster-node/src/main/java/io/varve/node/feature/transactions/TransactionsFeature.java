@@ -14,6 +14,7 @@ import io.varve.node.feature.Feature;
 import io.varve.node.feature.FeatureContext;
 import io.varve.node.feature.groups.GroupsFeature;
 import io.varve.node.partition.HostedPartition;
+import io.varve.proto.HealthReason;
 import io.varve.proto.internal.v1.TransactionPeerServiceGrpc;
 import io.varve.replication.Role;
 import io.varve.transaction.machine.TransactionSettings;
@@ -91,7 +92,10 @@ public final class TransactionsFeature implements Feature.WithTopic {
     @Override
     public TopicPurpose purpose() {
         return new TopicPurpose(
-                TransactionSettings.TOPIC.name(), "TRANSACTIONS_TOPIC_FEW_REPLICAS", "transactions", "outcomes");
+                TransactionSettings.TOPIC.name(),
+                HealthReason.TRANSACTIONS_TOPIC_FEW_REPLICAS,
+                "transactions",
+                "outcomes");
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.MetadataRecord;
 import io.varve.metadata.image.TopicMode;
 import io.varve.node.health.NodeHealth;
+import io.varve.proto.HealthReason;
 import io.varve.storage.Durability;
 import java.time.Duration;
 import java.util.Map;
@@ -37,7 +38,7 @@ class HangingTransactionCheckTest {
 
         check.update(open, IMAGE, Ages.at(400_000));
         assertThat(health.warnings()).singleElement().satisfies(warning -> {
-            assertThat(warning.reason()).isEqualTo("HANGING_TRANSACTION");
+            assertThat(warning.reason()).isEqualTo(HealthReason.HANGING_TRANSACTION);
             assertThat(warning.message()).contains("orders:3 for 400 s", "timeout is 60 s", "2 partitions");
         });
         assertThat(health.isReady()).isTrue();

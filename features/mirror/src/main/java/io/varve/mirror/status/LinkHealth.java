@@ -2,6 +2,7 @@
 package io.varve.mirror.status;
 
 import io.varve.mirror.api.Provenance;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.MirrorDescription;
 import io.varve.proto.v1.MirrorFinding;
@@ -57,25 +58,27 @@ public final class LinkHealth {
     private void pauses() {
         String resume = "`varve mirror resume " + name + "`";
         if (link.getPauseReason().equals(OPERATOR)) {
-            assessed.addNotices(finding("MIRROR_PAUSED", "an operator paused link " + name, resume));
+            assessed.addNotices(finding(HealthReason.MIRROR_PAUSED, "an operator paused link " + name, resume));
         } else if (!link.getPauseReason().isEmpty()) {
-            assessed.addProblems(finding(
-                    "MIRROR_PAUSED",
+            add(finding(
+                    HealthReason.MIRROR_PAUSED,
                     "link " + name + " was paused by a quorum recovery, which may have lost a promotion",
                     "promote again the topics that were promoted before the recovery, and then run " + resume));
         }
         List<MirrorTopicDescription> byOperator =
                 topics(topic -> topic.getPauseReason().equals(OPERATOR));
         if (!byOperator.isEmpty()) {
-            assessed.addNotices(
-                    finding("MIRROR_PAUSED", "an operator paused " + names(byOperator) + " of link " + name, resume));
+            assessed.addNotices(finding(
+                    HealthReason.MIRROR_PAUSED,
+                    "an operator paused " + names(byOperator) + " of link " + name,
+                    resume));
         }
         List<MirrorTopicDescription> failed = topics(topic ->
                 !topic.getPauseReason().isEmpty() && !topic.getPauseReason().equals(OPERATOR));
-        failed.stream().limit(NAMED).map(this::paused).forEach(assessed::addProblems);
+        failed.stream().limit(NAMED).map(this::paused).forEach(this::add);
         if (failed.size() > NAMED) {
-            assessed.addProblems(finding(
-                    "MIRROR_PAUSED",
+            add(finding(
+                    HealthReason.MIRROR_PAUSED,
                     "link " + name + " has also paused " + names(failed.subList(NAMED, failed.size())),
                     "`varve why TOPIC` explains each of them"));
         }
@@ -95,7 +98,7 @@ public final class LinkHealth {
         };
         String cause = topic.getMessage().isEmpty() ? "" : ": " + topic.getMessage();
         return finding(
-                        "MIRROR_PAUSED",
+                        HealthReason.MIRROR_PAUSED,
                         "link " + name + " paused topic " + topic.getName() + " as " + topic.getPauseReason() + cause,
                         nextStep)
                 .setSubject("topic=" + topic.getName())
@@ -106,14 +109,14 @@ public final class LinkHealth {
         Map<Boolean, List<MirrorFinding>> isLocal = link.getErrorsList().stream()
                 .collect(Collectors.partitioningBy(error -> error.getReason().equals("NODE_UNAVAILABLE")));
         for (String message : messages(isLocal.getOrDefault(false, List.of()))) {
-            assessed.addProblems(finding(
-                    "MIRROR_SOURCE_UNAVAILABLE",
+            add(finding(
+                    HealthReason.MIRROR_SOURCE_UNAVAILABLE,
                     "link " + name + ": " + message,
                     "`varve mirror check " + name + "` tests the source from every node"));
         }
         for (String message : messages(isLocal.getOrDefault(true, List.of()))) {
-            assessed.addNotices(finding(
-                    "MIRROR_STATUS_INCOMPLETE",
+            add(finding(
+                    HealthReason.MIRROR_STATUS_INCOMPLETE,
                     "the status of link " + name + " is incomplete: " + message,
                     "`varve broker list` shows which nodes are alive"));
         }
@@ -143,11 +146,10 @@ public final class LinkHealth {
         if (ageMillis >= OLD_CHECKPOINT_MILLIS) {
             String message = "link %s last copied committed offsets %d minutes ago%s"
                     .formatted(name, Duration.ofMillis(ageMillis).toMinutes(), cause);
-            assessed.addProblems(
-                    finding("MIRROR_CHECKPOINT_OLD", message, nextStep).setSinceMs(ageMillis));
+            add(finding(HealthReason.MIRROR_CHECKPOINT_OLD, message, nextStep).setSinceMs(ageMillis));
         } else if (ageMillis < 0 && !blocker.isEmpty()) {
-            assessed.addNotices(finding(
-                    "MIRROR_NO_CHECKPOINT",
+            add(finding(
+                    HealthReason.MIRROR_NO_CHECKPOINT,
                     "link " + name + " has not copied committed offsets yet" + cause,
                     "if this lasts, " + nextStep));
         }
@@ -157,20 +159,20 @@ public final class LinkHealth {
         List<MirrorFinding> topics = link.getSkippedList().stream()
                 .filter(one -> one.getSubject().startsWith("topic=") && !HARMLESS.contains(one.getReason()))
                 .toList();
-        summary("MIRROR_TOPIC_NOT_COPIED", topics.stream()).ifPresent(assessed::addProblems);
+        summary(HealthReason.MIRROR_TOPIC_NOT_COPIED, topics.stream()).ifPresent(this::add);
         summary(
-                        "MIRROR_STATE_SKIPPED",
+                        HealthReason.MIRROR_STATE_SKIPPED,
                         link.getNotCopiedList().stream()
                                 .filter(one -> one.getReason().equals("STATE_SKIPPED")))
-                .ifPresent(assessed::addNotices);
+                .ifPresent(this::add);
         summary(
-                        "MIRROR_REMOVED_ON_SOURCE",
+                        HealthReason.MIRROR_REMOVED_ON_SOURCE,
                         link.getLeftoversList().stream()
                                 .filter(one -> one.getReason().equals(Provenance.REMOVED)))
-                .ifPresent(assessed::addNotices);
+                .ifPresent(this::add);
     }
 
-    private Optional<ClusterProblem.Builder> summary(String reason, Stream<MirrorFinding> findings) {
+    private Optional<ClusterProblem.Builder> summary(HealthReason reason, Stream<MirrorFinding> findings) {
         return findings.findFirst()
                 .map(first -> finding(
                         reason,
@@ -187,21 +189,21 @@ public final class LinkHealth {
                             ? " last copied the cluster state " + copy.getAgeMs() / 60_000 + " minutes ago"
                             : " cannot copy the cluster state")
                     + (copy.getBlocker().isEmpty() ? "" : ": " + copy.getBlocker());
-            assessed.addProblems(finding(
-                    "MIRROR_STATE_NOT_COPIED",
+            add(finding(
+                    HealthReason.MIRROR_STATE_NOT_COPIED,
                     message,
                     "`varve mirror check " + name + "` tests the permission and the key on every node"));
         } else if (copy.getAgeMs() < 0 && !copy.getBlocker().isEmpty()) {
             assessed.addNotices(finding(
-                    "MIRROR_STATE_NOT_COPIED",
+                    HealthReason.MIRROR_STATE_NOT_COPIED,
                     "link " + name + " has not copied the cluster state yet: " + copy.getBlocker(),
                     "if this lasts, remove that cause"));
         } else if (link.getSettings().getCluster()
                 && !link.hasState()
                 && !topics(topic -> topic.getState() != MirrorTopicState.MIRROR_TOPIC_STATE_PROMOTED)
                         .isEmpty()) {
-            assessed.addProblems(finding(
-                    "MIRROR_STATE_NOT_COPIED",
+            add(finding(
+                    HealthReason.MIRROR_STATE_NOT_COPIED,
                     "link " + name
                             + " still has mirror topics, but a promotion has ended its copy of the cluster state",
                     "promote the other topics, or accept this with `varve mirror alter " + name + " --no-cluster`"));
@@ -214,9 +216,9 @@ public final class LinkHealth {
             long offsets = written.stream()
                     .mapToLong(MirrorTopicDescription::getSourceWritesAfterPromotion)
                     .sum();
-            assessed.addProblems(
+            add(
                     finding(
-                            "MIRROR_SOURCE_WRITTEN",
+                            HealthReason.MIRROR_SOURCE_WRITTEN,
                             "since the promotion of %s, the source of link %s has gained %d offsets that are not copied"
                                     .formatted(names(written), name, offsets),
                             "move the source's remaining producers, and copy these records yourself; deleting the link ends this report"));
@@ -226,8 +228,8 @@ public final class LinkHealth {
             long offsets = overtaken.stream()
                     .mapToLong(MirrorTopicDescription::getSkippedOffsets)
                     .sum();
-            assessed.addNotices(finding(
-                    "MIRROR_OFFSETS_SKIPPED",
+            add(finding(
+                    HealthReason.MIRROR_OFFSETS_SKIPPED,
                     "the source deleted %d offsets of %s before link %s had copied them"
                             .formatted(offsets, names(overtaken), name),
                     "raise the source's retention, or the link's throttle"));
@@ -247,17 +249,21 @@ public final class LinkHealth {
                 + (topics.size() > NAMED ? " and " + (topics.size() - NAMED) + " more" : "");
     }
 
-    private ClusterProblem.Builder finding(String reason, String message, String nextStep) {
+    private ClusterProblem.Builder finding(HealthReason reason, String message, String nextStep) {
         return finding(reason, "link=" + name, message, nextStep);
     }
 
-    static ClusterProblem.Builder finding(String reason, String subject, String message, String nextStep) {
-        return ClusterProblem.newBuilder()
-                .setReason(reason)
-                .setSubject(subject)
-                .setMessage(printable(message))
-                .setSinceMs(-1)
-                .setNextStep(nextStep);
+    static ClusterProblem.Builder finding(HealthReason reason, String subject, String message, String nextStep) {
+        return reason.finding(subject, printable(message), nextStep).toBuilder();
+    }
+
+    /** An operator's pause and a first copy that is still to come bypass this, because they are only notices. */
+    private void add(ClusterProblem.Builder finding) {
+        if (HealthReason.severityOf(finding.build()) == HealthReason.Severity.NOTICE) {
+            assessed.addNotices(finding);
+        } else {
+            assessed.addProblems(finding);
+        }
     }
 
     /** Keeps a source's text from starting a line or controlling a terminal. */

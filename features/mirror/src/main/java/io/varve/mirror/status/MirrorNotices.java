@@ -7,6 +7,7 @@ import io.varve.broker.security.Caller;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.image.TopicMode;
+import io.varve.proto.HealthReason;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DescribeMirrorsRequest;
 import io.varve.proto.v1.DescribeMirrorsResponse;
@@ -54,7 +55,7 @@ public final class MirrorNotices implements Diagnostics.Source {
         }
         if (!mode.isMirror()) {
             return CompletableFuture.completedFuture(only(notice(
-                    "TOPIC_READ_ONLY",
+                    HealthReason.TOPIC_READ_ONLY,
                     name,
                     "topic " + name + " was demoted, so it refuses producers",
                     "`varve mirror demote --topics " + name + " --undo` makes it writable again")));
@@ -87,7 +88,7 @@ public final class MirrorNotices implements Diagnostics.Source {
             String remark =
                     topic.getMessage().isEmpty() || !topic.getPauseReason().isEmpty() ? "" : "; " + topic.getMessage();
             response.addNotices(notice(
-                    "MIRROR_TOPIC",
+                    HealthReason.MIRROR_TOPIC,
                     name,
                     "topic %s is a mirror of link %s, so it refuses producers; %s%s"
                             .formatted(name, link.getName(), lag, remark),
@@ -99,7 +100,7 @@ public final class MirrorNotices implements Diagnostics.Source {
                             && topic.getPauseReason().isEmpty())
                     .limit(MAX_PARTITIONS)
                     .forEach(one -> response.addNotices(notice(
-                            "MIRROR_PARTITION_WAITING",
+                            HealthReason.MIRROR_PARTITION_WAITING,
                             name,
                             name + ":" + one.getPartition() + " is not being copied: " + one.getBlocker(),
                             "")));
@@ -128,11 +129,11 @@ public final class MirrorNotices implements Diagnostics.Source {
     private static ClusterProblem incomplete(Throwable failure) {
         String message = "the links could not be described: "
                 + BrokerException.errorOf(failure).getMessage();
-        return LinkHealth.finding("MIRROR_STATUS_INCOMPLETE", "", message, "`varve mirror status`")
+        return LinkHealth.finding(HealthReason.MIRROR_STATUS_INCOMPLETE, "", message, "`varve mirror status`")
                 .build();
     }
 
-    private static ClusterProblem notice(String reason, String topic, String message, String nextStep) {
+    private static ClusterProblem notice(HealthReason reason, String topic, String message, String nextStep) {
         return LinkHealth.finding(reason, "topic=" + topic, message, nextStep).build();
     }
 
