@@ -125,9 +125,10 @@ public final class KafkaListener implements ClientListener {
     /** Returns the supported API keys with their versions and handlers. {@code docs/reference/kafka.md} lists them for users. */
     private static Apis apis(Broker broker, String listener, ShareSessions sessions) {
         Apis apis = new Apis();
+        LeaderHints hints = new LeaderHints(broker.image(), listener);
         groups(apis, broker);
         transactions(apis, broker);
-        shareGroups(apis, broker, listener, sessions);
+        shareGroups(apis, broker, hints, sessions);
         administration(apis, broker);
         KafkaConnection.serveLogin(apis);
         return apis.serve(
@@ -137,8 +138,8 @@ public final class KafkaListener implements ClientListener {
                         new ApiVersions(apis, () -> broker.image().get().featureLevel()))
                 .serve(ApiKeys.METADATA, 0, 13, new Metadata(broker))
                 // Versions 0 to 2 are refused, but advertised: one client would otherwise disable compression.
-                .serve(ApiKeys.PRODUCE, 0, 13, new Produce(broker.data().producerIds(), broker.image(), listener))
-                .serve(ApiKeys.FETCH, 4, 17, new Fetch(broker.image(), listener))
+                .serve(ApiKeys.PRODUCE, 0, 13, new Produce(broker.data().producerIds(), hints))
+                .serve(ApiKeys.FETCH, 4, 17, new Fetch(hints))
                 .serve(
                         ApiKeys.LIST_OFFSETS,
                         1,
@@ -188,8 +189,7 @@ public final class KafkaListener implements ClientListener {
                 .serve(ApiKeys.WRITE_TXN_MARKERS, 1, 2, new WriteTxnMarkers(transactions));
     }
 
-    private static void shareGroups(Apis apis, Broker broker, String listener, ShareSessions sessions) {
-        LeaderHints hints = new LeaderHints(broker.image(), listener);
+    private static void shareGroups(Apis apis, Broker broker, LeaderHints hints, ShareSessions sessions) {
         apis.serve(ApiKeys.SHARE_GROUP_HEARTBEAT, 1, 1, new ShareGroupHeartbeat(broker))
                 .serve(ApiKeys.SHARE_GROUP_DESCRIBE, 1, 1, new ShareGroupDescribe(broker))
                 .serve(ApiKeys.SHARE_FETCH, 1, 2, new ShareFetch(sessions, hints))

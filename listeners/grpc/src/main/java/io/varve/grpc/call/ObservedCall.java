@@ -55,27 +55,16 @@ final class ObservedCall<ReqT, RespT> extends SimpleForwardingServerCall<ReqT, R
     }
 
     private static int payloadBytes(Object message) {
-        if (message instanceof ProduceBatch produce) {
-            return produce.batch().readableBytes();
-        }
-        if (message instanceof SubscribeBatches subscribe) {
-            return subscribe.batches().readableBytes();
-        }
-        if (message instanceof WorkBatches work) {
-            return work.batches().readableBytes();
-        }
-        if (message instanceof ReceiveResponse received && received.getRecordsCount() > 0) {
-            return received.getSerializedSize();
-        }
-        if (message instanceof ConsumeResponse consumed && consumed.getRecordsCount() > 0) {
-            return consumed.getSerializedSize();
-        }
-        if (message instanceof PublishRequest publish) {
-            return publish.getSerializedSize();
-        }
-        if (message instanceof AppendRequest append) {
-            return append.getSerializedSize();
-        }
-        return message instanceof ReadResponse read && read.getRecordsCount() > 0 ? read.getSerializedSize() : 0;
+        return switch (message) {
+            case ProduceBatch produce -> produce.batch().readableBytes();
+            case SubscribeBatches subscribe -> subscribe.batches().readableBytes();
+            case WorkBatches work -> work.batches().readableBytes();
+            case ReceiveResponse received when received.getRecordsCount() > 0 -> received.getSerializedSize();
+            case ConsumeResponse consumed when consumed.getRecordsCount() > 0 -> consumed.getSerializedSize();
+            case ReadResponse read when read.getRecordsCount() > 0 -> read.getSerializedSize();
+            case PublishRequest publish -> publish.getSerializedSize();
+            case AppendRequest append -> append.getSerializedSize();
+            default -> 0;
+        };
     }
 }

@@ -52,10 +52,17 @@ public final class ServiceBinder implements BindableService {
     /** Binds a public method to an operation that returns a future. The call fails when the caller's time is up. */
     public <Q, A> ServiceBinder async(
             MethodDescriptor<Q, A> method, BiFunction<Caller, Q, CompletableFuture<A>> operation) {
-        return peer(method, request -> {
-            Caller caller = CallContext.caller();
-            return operation.apply(caller, request).orTimeout(caller.timeLeft().toNanos(), TimeUnit.NANOSECONDS);
-        });
+        return untimed(
+                method,
+                (caller, request) -> operation
+                        .apply(caller, request)
+                        .orTimeout(caller.timeLeft().toNanos(), TimeUnit.NANOSECONDS));
+    }
+
+    /** As {@link #async}, but only the operation decides when the call fails. */
+    public <Q, A> ServiceBinder untimed(
+            MethodDescriptor<Q, A> method, BiFunction<Caller, Q, CompletableFuture<A>> operation) {
+        return peer(method, request -> operation.apply(CallContext.caller(), request));
     }
 
     /** Binds a public method to an operation that is authorized before it gets the request. */

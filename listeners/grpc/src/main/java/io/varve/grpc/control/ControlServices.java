@@ -11,8 +11,10 @@ import io.varve.broker.admin.ClusterAdmin;
 import io.varve.broker.admin.ConfigAdmin;
 import io.varve.broker.admin.MetadataQueries;
 import io.varve.broker.admin.MetadataWatchers;
+import io.varve.broker.admin.PartitionCapAdmin;
 import io.varve.broker.admin.PlacementAdmin;
 import io.varve.broker.admin.RecoveryAdmin;
+import io.varve.broker.admin.RoleAdmin;
 import io.varve.broker.admin.SecurityAdmin;
 import io.varve.broker.admin.TopicAdmin;
 import io.varve.broker.group.GroupOperations;
@@ -26,9 +28,11 @@ import io.varve.proto.v1.ConfigServiceGrpc;
 import io.varve.proto.v1.GroupServiceGrpc;
 import io.varve.proto.v1.MetadataServiceGrpc;
 import io.varve.proto.v1.MqttServiceGrpc;
+import io.varve.proto.v1.PartitionCapServiceGrpc;
 import io.varve.proto.v1.PlacementServiceGrpc;
 import io.varve.proto.v1.QuorumServiceGrpc;
 import io.varve.proto.v1.RecoveryServiceGrpc;
+import io.varve.proto.v1.RoleServiceGrpc;
 import io.varve.proto.v1.SecurityServiceGrpc;
 import io.varve.proto.v1.SessionRequest;
 import io.varve.proto.v1.SessionResponse;
@@ -68,8 +72,8 @@ public final class ControlServices implements AutoCloseable {
                 quorumService(),
                 recoveryService(),
                 securityService(),
-                TenantServices.roles(broker, replies),
-                TenantServices.partitionCaps(broker, replies),
+                roleService(),
+                partitionCapService(),
                 metadataService(),
                 groupService(),
                 transactionService(),
@@ -156,6 +160,22 @@ public final class ControlServices implements AutoCloseable {
                 .async(SecurityServiceGrpc.getSetQuotaMethod(), security::setQuota)
                 .async(SecurityServiceGrpc.getDescribeCertificatesMethod(), security::describeCertificates)
                 .async(SecurityServiceGrpc.getRevokeCertificateMethod(), security::revokeCertificate);
+    }
+
+    private BindableService roleService() {
+        RoleAdmin roles = broker.admin().security().roles();
+        return new ServiceBinder(RoleServiceGrpc.getServiceDescriptor(), replies)
+                .sync(RoleServiceGrpc.getListRolesMethod(), roles::listRoles)
+                .async(RoleServiceGrpc.getChangeRoleMembersMethod(), roles::changeRoleMembers)
+                .async(RoleServiceGrpc.getDeleteRoleMethod(), roles::deleteRole);
+    }
+
+    private BindableService partitionCapService() {
+        PartitionCapAdmin caps = broker.admin().security().partitionCaps();
+        return new ServiceBinder(PartitionCapServiceGrpc.getServiceDescriptor(), replies)
+                .sync(PartitionCapServiceGrpc.getListPartitionCapsMethod(), caps::listPartitionCaps)
+                .async(PartitionCapServiceGrpc.getSetPartitionCapMethod(), caps::setPartitionCap)
+                .async(PartitionCapServiceGrpc.getRemovePartitionCapMethod(), caps::removePartitionCap);
     }
 
     private BindableService metadataService() {

@@ -2,11 +2,8 @@
 package io.varve.grpc.data;
 
 import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
-import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.ServiceDescriptor;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.netty.buffer.ByteBufAllocator;
@@ -15,7 +12,9 @@ import io.varve.broker.data.ReadSession;
 import io.varve.broker.security.Caller;
 import io.varve.grpc.call.CallContext;
 import io.varve.grpc.call.Replies;
+import io.varve.grpc.call.ServiceBinder;
 import io.varve.proto.v1.ConsumeServiceGrpc;
+import io.varve.proto.v1.InitProducerRequest;
 import io.varve.proto.v1.InitProducerResponse;
 import io.varve.proto.v1.Isolation;
 import io.varve.proto.v1.ProduceServiceGrpc;
@@ -29,9 +28,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.function.BiFunction;
-import java.util.function.Function;
-import java.util.stream.Stream;
 
 /** {@code ProduceService}, {@code ConsumeService} and {@code RecordService} of {@code varve.v1}. <i>Thread-safe.</i> */
 public final class DataServices implements AutoCloseable {
@@ -47,58 +43,36 @@ public final class DataServices implements AutoCloseable {
     public List<ServerServiceDefinition> definitions() {
         ByteBufAllocator allocator = plane.resources().allocator();
         int maxBatchBytes = plane.limits().maxBatchBytes();
+        var produce = BulkMethods.produce(allocator, maxBatchBytes);
+        var subscribe = BulkMethods.subscribe(allocator, maxBatchBytes);
         return List.of(
-                service(
-                        ProduceServiceGrpc.getServiceDescriptor(),
-                        stream(BulkMethods.produce(allocator, maxBatchBytes), call -> new ProduceStream(call, plane)),
-                        unary(
-                                ProduceServiceGrpc.getInitProducerMethod(),
-                                (caller, request) -> plane.producerIds()
-                                        .of(caller)
-                                        .get()
-                                        .thenApply(id -> InitProducerResponse.newBuilder()
-                                                .setProducerId(id)
-                                                .build()))),
-                service(
-                        ConsumeServiceGrpc.getServiceDescriptor(),
-                        stream(
-                                BulkMethods.subscribe(allocator, maxBatchBytes),
-                                call -> new SubscribeStream(call, plane)),
-                        unary(ConsumeServiceGrpc.getListOffsetsMethod(), plane.queries()::listOffsets)),
-                service(
-                        RecordServiceGrpc.getServiceDescriptor(),
-                        unary(RecordServiceGrpc.getAppendMethod(), plane.appends()::append),
-                        unary(RecordServiceGrpc.getAppendIfMethod(), plane.appends()::appendIf),
-                        ServerMethodDefinition.create(RecordServiceGrpc.getReadMethod(), this::read)));
+                new ServiceBinder(ProduceServiceGrpc.getServiceDescriptor(), produce, calls)
+                        .stream(produce, (call, headers) -> start(new ProduceStream(call, plane)))
+                                .untimed(ProduceServiceGrpc.getInitProducerMethod(), this::initProducer)
+                                .bindService(),
+                new ServiceBinder(ConsumeServiceGrpc.getServiceDescriptor(), subscribe, calls)
+                        .stream(subscribe, (call, headers) -> start(new SubscribeStream(call, plane)))
+                                .untimed(ConsumeServiceGrpc.getListOffsetsMethod(), plane.queries()::listOffsets)
+                                .bindService(),
+                new ServiceBinder(RecordServiceGrpc.getServiceDescriptor(), calls)
+                                .untimed(RecordServiceGrpc.getAppendMethod(), plane.appends()::append)
+                                .untimed(RecordServiceGrpc.getAppendIfMethod(), plane.appends()::appendIf)
+                                .stream(RecordServiceGrpc.getReadMethod(), this::read)
+                                .bindService());
     }
 
-    /** The bulk methods have marshallers of their own, so the generated descriptor cannot be used as it is. */
-    private static ServerServiceDefinition service(
-            ServiceDescriptor generated, ServerMethodDefinition<?, ?>... methods) {
-        ServiceDescriptor.Builder descriptor =
-                ServiceDescriptor.newBuilder(generated.getName()).setSchemaDescriptor(generated.getSchemaDescriptor());
-        Stream.of(methods).forEach(method -> descriptor.addMethod(method.getMethodDescriptor()));
-        ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(descriptor.build());
-        Stream.of(methods).forEach(service::addMethod);
-        return service.build();
+    private <Q> ServerCall.Listener<Q> start(DataStream<Q, ?, ?> stream) {
+        streams.add(stream);
+        stream.start(() -> streams.remove(stream));
+        return stream;
     }
 
-    private <Q, R> ServerMethodDefinition<Q, R> stream(
-            MethodDescriptor<Q, R> method, Function<ServerCall<Q, R>, DataStream<Q, R, ?>> open) {
-        return ServerMethodDefinition.create(method, (call, headers) -> {
-            DataStream<Q, R, ?> stream = open.apply(call);
-            streams.add(stream);
-            stream.start(() -> streams.remove(stream));
-            return stream;
-        });
-    }
-
-    private <Q, R> ServerMethodDefinition<Q, R> unary(
-            MethodDescriptor<Q, R> method, BiFunction<Caller, Q, CompletableFuture<R>> operation) {
-        return ServerMethodDefinition.create(
-                method,
-                ServerCalls.asyncUnaryCall((request, observer) ->
-                        Replies.send(operation.apply(CallContext.caller(), request), observer, calls, () -> {})));
+    private CompletableFuture<InitProducerResponse> initProducer(Caller caller, InitProducerRequest request) {
+        return plane.producerIds()
+                .of(caller)
+                .get()
+                .thenApply(id ->
+                        InitProducerResponse.newBuilder().setProducerId(id).build());
     }
 
     private ServerCall.Listener<ReadRequest> read(ServerCall<ReadRequest, ReadResponse> call, Metadata headers) {

@@ -11,6 +11,7 @@ import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Outcome;
+import io.varve.transport.GrpcConnections;
 import java.util.Map;
 
 /**
@@ -72,6 +73,15 @@ abstract class DataStream<Q, R, T> extends ServerCall.Listener<Q> {
                 ErrorReason.ERROR_REASON_NETWORK_EXCEPTION,
                 "the node is shutting down",
                 "connect to another node, or retry shortly"));
+    }
+
+    /** Ends a stream whose client does not read, with its connection if others wait for its memory. Any thread. */
+    public final void onStall(Error why, boolean othersWait) {
+        if (othersWait) {
+            GrpcConnections.close(call, why.getMessage());
+        } else {
+            mailbox.later(() -> fail(why.getReason(), why.getMessage(), why.getHint()));
+        }
     }
 
     final void fail(ErrorReason reason, String message, String hint) {

@@ -23,7 +23,6 @@ import io.varve.proto.v1.SubscribeRequest;
 import io.varve.replication.Delivery;
 import io.varve.replication.ReadRequest;
 import io.varve.transport.BulkMethods;
-import io.varve.transport.GrpcConnections;
 import io.varve.transport.SubscribeBatches;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -265,15 +264,6 @@ final class SubscribeStream extends DataStream<SubscribeRequest, SubscribeBatche
             unflushedBytes += EMPTY_MESSAGE_BYTES;
         }
         call.sendMessage(message);
-    }
-
-    /** Any thread. */
-    private void onStall(Error why, boolean othersWait) {
-        if (othersWait) {
-            GrpcConnections.close(call, why.getMessage());
-        } else {
-            mailbox.later(() -> fail(why.getReason(), why.getMessage(), why.getHint()));
-        }
     }
 
     private static Error invalid(String message) {

@@ -27,7 +27,6 @@ import io.varve.proto.v1.WorkResponse;
 import io.varve.queue.core.Grant;
 import io.varve.queue.core.QueueCore.Departure;
 import io.varve.transport.BulkMethods;
-import io.varve.transport.GrpcConnections;
 import io.varve.transport.WorkBatches;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -217,15 +216,6 @@ final class WorkStream extends DataStream<WorkRequest, WorkBatches, WorkStream.O
                 .setPartition(partition)
                 .setError(why);
         mailbox.leave(new Outgoing(response, Unpooled.EMPTY_BUFFER, 0, 0));
-    }
-
-    @Override
-    public void onStall(Error why, boolean othersWait) {
-        if (othersWait) {
-            GrpcConnections.close(call, why.getMessage());
-        } else {
-            mailbox.later(() -> fail(why.getReason(), why.getMessage(), why.getHint()));
-        }
     }
 
     @Override

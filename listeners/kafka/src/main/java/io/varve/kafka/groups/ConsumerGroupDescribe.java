@@ -2,7 +2,6 @@
 package io.varve.kafka.groups;
 
 import io.varve.broker.Broker;
-import io.varve.broker.admin.MetadataQueries;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
 import io.varve.group.machine.KafkaOffsets;
@@ -15,7 +14,6 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.DescribedGroup;
-import org.apache.kafka.common.protocol.Errors;
 
 /** Describes groups that use Kafka's consumer protocol. */
 public record ConsumerGroupDescribe(Broker broker) implements Handler<ConsumerGroupDescribeRequestData> {
@@ -42,18 +40,14 @@ public record ConsumerGroupDescribe(Broker broker) implements Handler<ConsumerGr
                 .thenApply(found -> visible(call, found.get(0)));
     }
 
-    /** As in Kafka, one hidden topic hides the whole group. */
     private static DescribedGroup visible(Call call, DescribedGroup group) {
-        boolean seesAll = group.members().stream()
+        Stream<String> topics = group.members().stream()
                 .flatMap(member -> Stream.concat(
                         member.subscribedTopicNames().stream(),
                         Stream.of(member.assignment(), member.targetAssignment())
                                 .flatMap(some -> some.topicPartitions().stream())
-                                .map(topic -> topic.topicName())))
-                .allMatch(topic -> MetadataQueries.isVisible(call.caller(), topic));
-        if (!seesAll) {
-            throw Errors.TOPIC_AUTHORIZATION_FAILED.exception();
-        }
+                                .map(topic -> topic.topicName())));
+        GroupRequests.requireVisible(call, topics);
         return group;
     }
 }

@@ -2,6 +2,7 @@
 package io.varve.kafka.groups;
 
 import io.varve.broker.Broker;
+import io.varve.broker.admin.MetadataQueries;
 import io.varve.broker.error.Futures;
 import io.varve.group.machine.KafkaCaller;
 import io.varve.kafka.wire.Call;
@@ -49,6 +50,13 @@ final class GroupRequests {
                         .thenCompose(operation)
                         .exceptionally(failure -> failed.apply(group, Codes.error(failure))))
                 .toList());
+    }
+
+    /** As in Kafka, one hidden topic hides the whole group. */
+    static void requireVisible(Call call, Stream<String> topics) {
+        if (!topics.allMatch(topic -> MetadataQueries.isVisible(call.caller(), topic))) {
+            throw Errors.TOPIC_AUTHORIZATION_FAILED.exception();
+        }
     }
 
     /** Returns empty for an unknown id. Such a topic needs no permission, because the coordinator reports it as unknown. */

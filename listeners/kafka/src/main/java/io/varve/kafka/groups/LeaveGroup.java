@@ -6,12 +6,11 @@ import io.varve.group.GroupCoordinator;
 import io.varve.group.machine.KafkaMembers;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Handler;
-import java.util.List;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
-import org.apache.kafka.common.message.LeaveGroupRequestData.MemberIdentity;
 import org.apache.kafka.common.message.LeaveGroupResponseData;
 import org.apache.kafka.common.message.LeaveGroupResponseData.MemberResponse;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.LeaveGroupRequest;
 import org.apache.kafka.common.requests.LeaveGroupResponse;
 
 /** Removes members from a group with the classic protocol. */
@@ -21,13 +20,9 @@ public record LeaveGroup(Broker broker) implements Handler<LeaveGroupRequestData
     public void handle(Call call, LeaveGroupRequestData request) {
         GroupCoordinator groups = broker.groups().forMember(call.caller(), request.groupId());
         GroupRequests.requireId(request.groupId());
-        LeaveGroupRequestData all = call.version() >= 3
-                ? request
-                : new LeaveGroupRequestData()
-                        .setGroupId(request.groupId())
-                        .setMembers(List.of(new MemberIdentity().setMemberId(request.memberId())));
-        call.answer(groups.write(request.groupId(), KafkaMembers.leave(GroupRequests.caller(call), all))
-                .thenApply(done -> new LeaveGroupResponse(perMember(all, done), call.version()).data()));
+        request.setMembers(call.request(LeaveGroupRequest.class).members()); // Before version 3, it names one.
+        call.answer(groups.write(request.groupId(), KafkaMembers.leave(GroupRequests.caller(call), request))
+                .thenApply(done -> new LeaveGroupResponse(perMember(request, done), call.version()).data()));
     }
 
     /** As in Kafka, a group that does not exist is reported for each member. */

@@ -21,18 +21,19 @@ import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequest
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.OffsetFetchRequest;
 import org.apache.kafka.common.requests.OffsetFetchResponse;
 
 /** Fetches committed offsets. */
 public record OffsetFetch(Broker broker) implements Handler<OffsetFetchRequestData> {
 
-    private static final short MANY_GROUPS = 8; // from this version on
     private static final short WITH_IDS = 10; // from this version on
 
     @Override
     public void handle(Call call, OffsetFetchRequestData request) {
         short version = call.version();
-        List<OffsetFetchRequestGroup> groups = version >= MANY_GROUPS ? request.groups() : List.of(onlyGroup(request));
+        List<OffsetFetchRequestGroup> groups =
+                call.request(OffsetFetchRequest.class).groups();
         // Where a version has no field for a group's error, it is repeated for every partition: some clients look
         // nowhere else.
         call.answer(BoundedReads.each(
@@ -91,18 +92,5 @@ public record OffsetFetch(Broker broker) implements Handler<OffsetFetchRequestDa
                     return MetadataQueries.isVisible(call.caller(), name.orElse(""));
                 })
                 .toList());
-    }
-
-    private static OffsetFetchRequestGroup onlyGroup(OffsetFetchRequestData request) {
-        return new OffsetFetchRequestGroup()
-                .setGroupId(request.groupId())
-                .setTopics(
-                        request.topics() == null
-                                ? null
-                                : request.topics().stream()
-                                        .map(topic -> new OffsetFetchRequestTopics()
-                                                .setName(topic.name())
-                                                .setPartitionIndexes(topic.partitionIndexes()))
-                                        .toList());
     }
 }

@@ -2,7 +2,6 @@
 package io.varve.kafka.groups;
 
 import io.varve.broker.Broker;
-import io.varve.broker.admin.MetadataQueries;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.GroupSettings;
 import io.varve.kafka.wire.AuthorizedOperations;
@@ -89,16 +88,12 @@ public record ShareGroupDescribe(Broker broker) implements Handler<ShareGroupDes
                 });
     }
 
-    /** As in Kafka, one hidden topic hides the whole group. */
     private static DescribedGroup visible(Call call, DescribedGroup group) {
-        boolean seesAll = group.members().stream()
+        Stream<String> topics = group.members().stream()
                 .flatMap(member -> Stream.concat(
                         member.subscribedTopicNames().stream(),
-                        member.assignment().topicPartitions().stream().map(TopicPartitions::topicName)))
-                .allMatch(topic -> MetadataQueries.isVisible(call.caller(), topic));
-        if (!seesAll) {
-            throw Errors.TOPIC_AUTHORIZATION_FAILED.exception();
-        }
+                        member.assignment().topicPartitions().stream().map(TopicPartitions::topicName)));
+        GroupRequests.requireVisible(call, topics);
         return group;
     }
 }

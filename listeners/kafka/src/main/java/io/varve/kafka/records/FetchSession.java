@@ -6,13 +6,11 @@ import io.varve.broker.data.ReadSession;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.KafkaConnection;
 import io.varve.metadata.access.ClientPrincipal;
-import io.varve.metadata.image.MetadataImage;
 import io.varve.replication.ReadIsolation;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -56,12 +54,12 @@ final class FetchSession implements KafkaConnection.State {
     private boolean usesTopicIds;
     private long chargedBytes;
 
-    FetchSession(KafkaConnection connection, Supplier<MetadataImage> image, LeaderHints hints) {
+    FetchSession(KafkaConnection connection, LeaderHints hints) {
         this.connection = connection;
         this.reads = connection.reads();
         this.memory = reads.fetchSessions();
         this.hints = hints;
-        this.partitions = new FetchSet(connection, image, this::respondIfReady);
+        this.partitions = new FetchSet(connection, hints.image(), this::respondIfReady);
     }
 
     void fetch(Call call, FetchRequestData request) {

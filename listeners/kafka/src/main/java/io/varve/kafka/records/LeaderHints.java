@@ -16,22 +16,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tells a client that reached the wrong node which node leads the partition and at which address, so that it need not wait for new metadata. <i>Thread-safe</i>;
  * the caller guards the response.
+ *
+ * @param listener the name of the listener that the client is connected to
  */
-public final class LeaderHints {
+public record LeaderHints(Supplier<MetadataImage> image, String listener) {
     private static final short PRODUCE_VERSION_WITH_HINTS = 10;
     private static final short FETCH_VERSION_WITH_LEADER = 12;
     private static final short FETCH_VERSION_WITH_ENDPOINTS = 16;
 
     private record Address(String host, int port, @Nullable String rack) {}
-
-    private final Supplier<MetadataImage> image;
-    private final String listener;
-
-    /** @param listener the name of the listener that the client is connected to */
-    public LeaderHints(Supplier<MetadataImage> image, String listener) {
-        this.image = image;
-        this.listener = listener;
-    }
 
     void add(ProduceResponseData response, ProduceResponseData.PartitionProduceResponse to, UUID topic, short version) {
         PartitionImage led = led(topic, to.index());

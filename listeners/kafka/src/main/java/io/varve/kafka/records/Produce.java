@@ -18,7 +18,6 @@ import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
 import io.varve.kafka.wire.Ids;
 import io.varve.kafka.wire.RefusedPartitions;
-import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.topic.TopicNames;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Acks;
@@ -29,7 +28,6 @@ import io.varve.record.BatchHeader;
 import io.varve.replication.AppendResult;
 import io.varve.transport.ProduceBatch;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Supplier;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
@@ -62,9 +60,9 @@ public final class Produce implements Handler<ProduceRequestData> {
     private final UnacknowledgedBatches unacknowledged = new UnacknowledgedBatches();
     private final RetriedBatches retried = new RetriedBatches();
 
-    public Produce(ProducerIds producerIds, Supplier<MetadataImage> image, String listener) {
+    public Produce(ProducerIds producerIds, LeaderHints hints) {
         this.producerIds = producerIds;
-        this.hints = new LeaderHints(image, listener);
+        this.hints = hints;
     }
 
     @Override

@@ -4,7 +4,7 @@ package io.varve.kafka.records;
 import io.varve.kafka.records.UnacknowledgedBatches.Batch;
 import io.varve.kafka.records.UnacknowledgedBatches.Key;
 import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.SequencedMap;
 
 /**
  * Recognizes a batch that is out of order only because the one before it must be retried. Such a batch must be retried too: after
@@ -15,14 +15,13 @@ final class RetriedBatches {
     private static final int ENTRIES_MAX = 1 << 14;
 
     /** For each producer and partition, the batch that would follow its latest retriable failure. */
-    private final Map<Key, Batch> successors = new LinkedHashMap<>(); // guarded by this
+    private final SequencedMap<Key, Batch> successors = new LinkedHashMap<>(); // guarded by this
 
     synchronized void mustRetry(Batch batch, int records) {
         int next = (batch.sequence() + records) & Integer.MAX_VALUE; // Sequences wrap at 2^31.
-        successors.remove(batch.key());
-        successors.put(batch.key(), new Batch(batch.key(), batch.connection(), batch.epoch(), next));
+        successors.putLast(batch.key(), new Batch(batch.key(), batch.connection(), batch.epoch(), next));
         if (successors.size() > ENTRIES_MAX) {
-            successors.remove(successors.keySet().iterator().next());
+            successors.pollFirstEntry();
         }
     }
 

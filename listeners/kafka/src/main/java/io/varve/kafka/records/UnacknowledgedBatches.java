@@ -2,7 +2,7 @@
 package io.varve.kafka.records;
 
 import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.SequencedMap;
 
 /**
  * Remembers the last batch of an idempotent producer for a partition until it is acknowledged. That tells whether the next batch is the producer's oldest
@@ -30,7 +30,7 @@ final class UnacknowledgedBatches {
     /** @param connection any number that tells the client's connections apart */
     record Batch(Key key, int connection, short epoch, int sequence) {}
 
-    private final Map<Key, Batch> last = new LinkedHashMap<>(); // guarded by this
+    private final SequencedMap<Key, Batch> last = new LinkedHashMap<>(); // guarded by this
 
     /** @param mayResume whether the producer may have written to a deleted topic of this name, or may have been evicted */
     synchronized Order arrived(Batch batch, boolean mayResume) {
@@ -56,10 +56,9 @@ final class UnacknowledgedBatches {
     }
 
     private void remember(Batch batch) { // The caller holds this object's lock.
-        last.remove(batch.key());
-        last.put(batch.key(), batch);
+        last.putLast(batch.key(), batch);
         if (last.size() > ENTRIES_MAX) {
-            last.remove(last.keySet().iterator().next());
+            last.pollFirstEntry();
         }
     }
 

@@ -16,7 +16,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AccessControlEntry;
-import org.apache.kafka.common.acl.AccessControlEntryFilter;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.acl.AclOperation;
@@ -27,7 +26,6 @@ import org.apache.kafka.common.message.CreateAclsRequestData.AclCreation;
 import org.apache.kafka.common.message.CreateAclsResponseData;
 import org.apache.kafka.common.message.CreateAclsResponseData.AclCreationResult;
 import org.apache.kafka.common.message.DeleteAclsRequestData;
-import org.apache.kafka.common.message.DeleteAclsRequestData.DeleteAclsFilter;
 import org.apache.kafka.common.message.DeleteAclsResponseData;
 import org.apache.kafka.common.message.DeleteAclsResponseData.DeleteAclsFilterResult;
 import org.apache.kafka.common.message.DescribeAclsRequestData;
@@ -36,13 +34,13 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.CreateAclsRequest;
+import org.apache.kafka.common.requests.DeleteAclsRequest;
 import org.apache.kafka.common.requests.DeleteAclsResponse;
+import org.apache.kafka.common.requests.DescribeAclsRequest;
 import org.apache.kafka.common.requests.DescribeAclsResponse;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
-import org.apache.kafka.common.resource.ResourcePatternFilter;
 import org.apache.kafka.common.resource.ResourceType;
-import org.jspecify.annotations.Nullable;
 
 /** DescribeAcls, CreateAcls and DeleteAcls. The cluster's ACLs are Kafka's, so only their encoding changes here. */
 public record AclRequests(Broker broker) {
@@ -62,27 +60,11 @@ public record AclRequests(Broker broker) {
 
     private void describe(Call call, DescribeAclsRequestData request) {
         Collection<AclEntry> acls = broker.admin().security().acls(call.caller());
-        AclBindingFilter filter = filter(
-                new ResourcePatternFilter(
-                        ResourceType.fromCode(request.resourceTypeFilter()),
-                        request.resourceNameFilter(),
-                        PatternType.fromCode(request.patternTypeFilter())),
-                request.principalFilter(),
-                request.hostFilter(),
-                request.operation(),
-                request.permissionType());
+        AclBindingFilter filter = call.request(DescribeAclsRequest.class).filter();
         call.answer(new DescribeAclsResponseData()
                 .setResources(DescribeAclsResponse.aclsResources(matching(acls, filter).stream()
                         .map(AclRequests::binding)
                         .toList())));
-    }
-
-    private static AclBindingFilter filter(
-            ResourcePatternFilter what, @Nullable String principal, @Nullable String host, byte operation, byte type) {
-        return new AclBindingFilter(
-                what,
-                new AccessControlEntryFilter(
-                        principal, host, AclOperation.fromCode(operation), AclPermissionType.fromCode(type)));
     }
 
     /** An invalid ACL is refused alone; the valid ones are created together. */
@@ -133,20 +115,9 @@ public record AclRequests(Broker broker) {
     private void delete(Call call, DeleteAclsRequestData request) {
         var changes = broker.admin().security().aclChanges(call.caller());
         Collection<AclEntry> acls = broker.image().get().security().rules();
-        List<List<AclEntry>> found = new ArrayList<>();
-        for (DeleteAclsFilter one : request.filters()) {
-            found.add(matching(
-                    acls,
-                    filter(
-                            new ResourcePatternFilter(
-                                    ResourceType.fromCode(one.resourceTypeFilter()),
-                                    one.resourceNameFilter(),
-                                    PatternType.fromCode(one.patternTypeFilter())),
-                            one.principalFilter(),
-                            one.hostFilter(),
-                            one.operation(),
-                            one.permissionType())));
-        }
+        List<List<AclEntry>> found = call.request(DeleteAclsRequest.class).filters().stream()
+                .map(filter -> matching(acls, filter))
+                .toList();
         List<AclEntry> removed = found.stream().flatMap(List::stream).distinct().toList();
         call.answer(changes.submit(new ChangeRules(List.of(), removed)).handle((done, failure) -> {
             Errors error = failure == null ? Errors.NONE : Codes.error(failure);

@@ -11,6 +11,7 @@ import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.v1.ConfigSource;
+import io.varve.proto.v1.ConfigValue;
 import io.varve.proto.v1.DescribeClusterConfigsRequest;
 import io.varve.proto.v1.DescribeNodeConfigsRequest;
 import io.varve.proto.v1.Resource;
@@ -43,7 +44,9 @@ public record DescribeConfigs(Broker broker) implements Handler<DescribeConfigsR
                     .thenApply(result -> {
                         List<String> keys = asked.configurationKeys();
                         if (keys != null && !keys.isEmpty()) {
-                            result.configs().removeIf(config -> !keys.contains(config.name()));
+                            result.setConfigs(result.configs().stream()
+                                    .filter(config -> keys.contains(config.name()))
+                                    .toList());
                         }
                         result.configs().forEach(config -> {
                             config.setSynonyms(request.includeSynonyms() ? config.synonyms() : List.of());
@@ -126,14 +129,11 @@ public record DescribeConfigs(Broker broker) implements Handler<DescribeConfigsR
             var cluster = broker.admin()
                     .configs()
                     .describeClusterConfigs(call.caller(), DescribeClusterConfigsRequest.getDefaultInstance());
-            DescribeConfigsResult result = new DescribeConfigsResult();
-            result.configs()
-                    .addAll(BrokerConfigValues.ofCluster(
-                            cluster.getConfigsList().stream()
-                                    .filter(config -> config.getSource() == ConfigSource.CONFIG_SOURCE_CLUSTER)
-                                    .toList(),
-                            broker.image().get()));
-            return CompletableFuture.completedFuture(result);
+            List<ConfigValue> set = cluster.getConfigsList().stream()
+                    .filter(config -> config.getSource() == ConfigSource.CONFIG_SOURCE_CLUSTER)
+                    .toList();
+            return CompletableFuture.completedFuture(new DescribeConfigsResult()
+                    .setConfigs(BrokerConfigValues.ofCluster(set, broker.image().get())));
         }
         int number;
         try {
@@ -145,13 +145,9 @@ public record DescribeConfigs(Broker broker) implements Handler<DescribeConfigsR
         return settings.submit(DescribeNodeConfigsRequest.newBuilder()
                         .setNodeId(number)
                         .build())
-                .thenApply(response -> {
-                    DescribeConfigsResult result = new DescribeConfigsResult();
-                    result.configs()
-                            .addAll(BrokerConfigValues.of(
-                                    response.getConfigsList(), broker.image().get()));
-                    return result;
-                });
+                .thenApply(response -> new DescribeConfigsResult()
+                        .setConfigs(BrokerConfigValues.of(
+                                response.getConfigsList(), broker.image().get())));
     }
 
     private static DescribeConfigsResult refused(Errors error, String why) {

@@ -97,15 +97,11 @@ final class TopicConfigValues {
         if (key.isList()) {
             return ConfigType.LIST;
         }
-        if (key.kind() instanceof OneOf oneOf) {
-            return oneOf.words().contains("false") ? ConfigType.BOOLEAN : ConfigType.STRING;
-        }
-        if (key.kind() instanceof Text) {
-            return ConfigType.STRING;
-        }
-        if (key.kind() instanceof Ratio) {
-            return ConfigType.DOUBLE;
-        }
-        return INTS.contains(key.name()) ? ConfigType.INT : ConfigType.LONG;
+        return switch (key.kind()) {
+            case OneOf oneOf -> oneOf.words().contains("false") ? ConfigType.BOOLEAN : ConfigType.STRING;
+            case Text _ -> ConfigType.STRING;
+            case Ratio _ -> ConfigType.DOUBLE;
+            default -> INTS.contains(key.name()) ? ConfigType.INT : ConfigType.LONG;
+        };
     }
 }

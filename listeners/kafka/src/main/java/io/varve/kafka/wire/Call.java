@@ -55,6 +55,11 @@ public final class Call {
         return connection;
     }
 
+    /** Returns Kafka's wrapper of the request, which hides some differences between its versions. */
+    public <R extends AbstractRequest> R request(Class<R> type) {
+        return type.cast(request);
+    }
+
     public ApiKeys key() {
         return request.apiKey();
     }
@@ -93,18 +98,14 @@ public final class Call {
         ApiMessage response = request.getErrorResponse(0, why).data();
         // Kafka's classes leave the message out of these responses, or replace it with the code's general one.
         String message = Errors.forException(why) == Errors.UNKNOWN_SERVER_ERROR ? null : why.getMessage();
-        if (response instanceof ShareFetchResponseData data) {
-            data.setErrorMessage(message);
-        } else if (response instanceof ConsumerGroupHeartbeatResponseData data) {
-            data.setErrorMessage(message);
-        } else if (response instanceof ShareGroupHeartbeatResponseData data) {
-            data.setErrorMessage(message);
-        } else if (response instanceof ShareAcknowledgeResponseData data) {
-            data.setErrorMessage(message);
-        } else if (response instanceof AlterShareGroupOffsetsResponseData data) {
-            data.setErrorMessage(message);
-        } else if (response instanceof DeleteShareGroupOffsetsResponseData data) {
-            data.setErrorMessage(message);
+        switch (response) {
+            case ShareFetchResponseData data -> data.setErrorMessage(message);
+            case ConsumerGroupHeartbeatResponseData data -> data.setErrorMessage(message);
+            case ShareGroupHeartbeatResponseData data -> data.setErrorMessage(message);
+            case ShareAcknowledgeResponseData data -> data.setErrorMessage(message);
+            case AlterShareGroupOffsetsResponseData data -> data.setErrorMessage(message);
+            case DeleteShareGroupOffsetsResponseData data -> data.setErrorMessage(message);
+            default -> {}
         }
         answer(response);
     }

@@ -6,8 +6,8 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import java.time.Duration;
 import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.Objects;
+import java.util.SequencedMap;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -36,7 +36,7 @@ public final class RefusedPartitions {
 
     private final Supplier<MetadataImage> image;
     private final LongSupplier nanos;
-    private final Map<Key, Long> refusedNanos = new LinkedHashMap<>(); // guarded by this; the oldest is first
+    private final SequencedMap<Key, Long> refusedNanos = new LinkedHashMap<>(); // guarded by this; the oldest is first
 
     public RefusedPartitions(Supplier<MetadataImage> image, LongSupplier nanos) {
         this.image = image;
@@ -91,11 +91,9 @@ public final class RefusedPartitions {
 
     /** Records a refusal. Handlers call this only for one that gets no response. */
     public synchronized void add(Caller client, UUID topic, int partition) {
-        Key key = new Key(client, topic, partition);
-        refusedNanos.remove(key);
-        refusedNanos.put(key, nanos.getAsLong());
+        refusedNanos.putLast(new Key(client, topic, partition), nanos.getAsLong());
         if (refusedNanos.size() > ENTRIES_MAX) {
-            refusedNanos.remove(refusedNanos.keySet().iterator().next());
+            refusedNanos.pollFirstEntry();
         }
     }
 }
