@@ -45,7 +45,8 @@ class RemoteKeysTest {
     void shouldUseThePathStyleOnlyForAnotherServer() throws ConfigException {
         String aws = "url: 'S3://logs/a/b/', s3.region: r, s3.credentials: aws";
 
-        assertThat(store(aws)).isEqualTo(new StoreSettings(URI.create("s3://logs/a/b"), null, "r", false, null, ""));
+        assertThat(store(aws))
+                .isEqualTo(new StoreSettings(URI.create("s3://logs/a/b"), null, "r", false, null, "", null, null));
         assertThat(store(aws + ", s3.endpoint: 'http://127.0.0.1:9000'").pathStyle())
                 .isTrue();
     }
@@ -59,7 +60,7 @@ class RemoteKeysTest {
                 .read("node.yaml", MINIMAL + "remote: {url: 's3://logs', s3.region: r, s3.access.key.id: AKIA1}\n");
 
         assertThat(loaded.config().feature(RemoteConfig.class).store())
-                .isEqualTo(new StoreSettings(URI.create("s3://logs"), null, "r", false, "AKIA1", "sesame"));
+                .isEqualTo(new StoreSettings(URI.create("s3://logs"), null, "r", false, "AKIA1", "sesame", null, null));
         assertThat(loaded.toString() + loaded.effective())
                 .doesNotContain("sesame", "AKIA1")
                 .contains("(hidden)");

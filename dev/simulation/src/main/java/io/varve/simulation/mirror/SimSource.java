@@ -12,6 +12,7 @@ import io.varve.mirror.api.SourceFailure.Reason;
 import io.varve.mirror.api.SourceGroup;
 import io.varve.mirror.api.SourceMetadata;
 import io.varve.mirror.api.SourcePartition;
+import io.varve.queue.state.QueueProgress;
 import io.varve.simulation.engine.NodeProcess;
 import io.varve.simulation.engine.SimRandom;
 import io.varve.simulation.mirror.SourceCluster.Group;
@@ -243,7 +244,7 @@ public final class SimSource implements Source {
                 isFirst && !batches.isEmpty() ? batches.get(0).bytes().remaining() : 0);
         records.flip().limit(Math.min(records.capacity(), limit));
         return Answer.of(new Fetched.Partition(
-                log.highWatermark(), log.lastStableOffset(), log.startOffset(), records, List.of()));
+                log.highWatermark(), log.lastStableOffset(), log.startOffset(), records, List.of(), null));
     }
 
     @Override
@@ -309,7 +310,8 @@ public final class SimSource implements Source {
                                     one.getKey().topic(),
                                     one.getKey().partition(),
                                     one.getValue().offset(),
-                                    one.getValue().metadata()))
+                                    one.getValue().metadata(),
+                                    QueueProgress.NONE))
                             .toList());
         });
     }

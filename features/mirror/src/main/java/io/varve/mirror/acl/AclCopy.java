@@ -35,17 +35,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Reports the source's ACLs and users that this cluster lacks, and the reverse. On request, it adds and removes ACLs (X19, X27). <i>Thread-safe.</i> */
-public final class AclCopy {
+public record AclCopy(Broker broker, Controller controller) {
     /** This many of the longest ACLs fit into one metadata command. */
     private static final int ACLS_PER_COMMAND = 500;
-
-    private final Broker broker;
-    private final Controller controller;
-
-    public AclCopy(Broker broker, Controller controller) {
-        this.controller = controller;
-        this.broker = broker;
-    }
 
     /**
      * Call this on the thread of {@code source}, after authorizing the caller. It does not block. The future fails with a {@link BrokerException} if the

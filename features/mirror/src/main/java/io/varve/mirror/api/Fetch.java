@@ -21,10 +21,6 @@ public record Fetch(
         int maxWaitMillis,
         boolean readCommitted,
         boolean wantsArrivals) {
-    public Fetch(
-            int broker, int lane, List<Position> positions, int maxBytes, int maxWaitMillis, boolean readCommitted) {
-        this(broker, lane, positions, maxBytes, maxWaitMillis, readCommitted, false);
-    }
 
     public record Position(SourcePartition partition, long offset, int maxBytes) {}
 }

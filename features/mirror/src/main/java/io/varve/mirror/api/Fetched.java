@@ -27,16 +27,7 @@ public record Fetched(List<Answer<Partition>> partitions, long connection, Runna
             long logStartOffset,
             ByteBuffer records,
             List<Aborted> aborted,
-            @Nullable Arrivals arrivals) {
-        public Partition(
-                long highWatermark,
-                long lastStableOffset,
-                long logStartOffset,
-                ByteBuffer records,
-                List<Aborted> aborted) {
-            this(highWatermark, lastStableOffset, logStartOffset, records, aborted, null);
-        }
-    }
+            @Nullable Arrivals arrivals) {}
 
     /** A transaction that overlaps the records and was aborted. */
     public record Aborted(long producerId, long firstOffset) {}

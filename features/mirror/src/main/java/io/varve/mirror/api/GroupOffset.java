@@ -10,8 +10,4 @@ import io.varve.queue.state.QueueProgress;
  * @param metadata empty if there is none
  * @param progress what a queue has done above the offset, which only a Varve source reports (Q24)
  */
-public record GroupOffset(String topic, int partition, long offset, String metadata, QueueProgress progress) {
-    public GroupOffset(String topic, int partition, long offset, String metadata) {
-        this(topic, partition, offset, metadata, QueueProgress.NONE);
-    }
-}
+public record GroupOffset(String topic, int partition, long offset, String metadata, QueueProgress progress) {}

@@ -85,11 +85,6 @@ public final class MirrorCore implements AutoCloseable {
         }
     }
 
-    /** Returns whether this node ran the task at the last {@link #tick}. */
-    public boolean isActive() {
-        return isActive;
-    }
-
     /**
      * Describes the link without the figures that only the partitions' leaders have.
      *

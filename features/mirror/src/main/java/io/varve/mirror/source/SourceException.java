@@ -8,20 +8,18 @@ import io.varve.mirror.api.SourceFailure.Reason;
 final class SourceException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    private final Reason reason;
-    private final String sentence;
+    private final transient SourceFailure failure;
 
     SourceException(Reason reason, String sentence) {
-        super(sentence, null, false, false);
-        this.reason = reason;
-        this.sentence = sentence;
+        this(new SourceFailure(reason, sentence));
     }
 
     SourceException(SourceFailure failure) {
-        this(failure.reason(), failure.message());
+        super(failure.message(), null, false, false);
+        this.failure = failure;
     }
 
     SourceFailure failure() {
-        return new SourceFailure(reason, sentence);
+        return failure;
     }
 }

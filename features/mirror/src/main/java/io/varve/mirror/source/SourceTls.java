@@ -16,7 +16,7 @@ import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.security.ssl.DefaultSslEngineFactory;
 
 /** The TLS settings of a source file, which are those of Kafka's clients that name no class or provider (X2). <i>Immutable.</i> */
-final class SourceTls {
+record SourceTls(DefaultSslEngineFactory engines, boolean verifiesHost) {
     private static final String IDENTIFICATION = "ssl.endpoint.identification.algorithm";
     private static final String TRUSTSTORE = "ssl.truststore";
     private static final String KEYSTORE = "ssl.keystore";
@@ -38,14 +38,6 @@ final class SourceTls {
             "ssl.enabled.protocols",
             "ssl.cipher.suites",
             IDENTIFICATION);
-
-    private final DefaultSslEngineFactory engines;
-    private final boolean verifiesHost;
-
-    private SourceTls(DefaultSslEngineFactory engines, boolean verifiesHost) {
-        this.engines = engines;
-        this.verifiesHost = verifiesHost;
-    }
 
     static boolean namesCertificates(Map<String, String> settings) {
         return CERTIFICATE_KEYS.stream().anyMatch(settings::containsKey);
@@ -109,10 +101,6 @@ final class SourceTls {
         } catch (InvalidPathException e) {
             throw SourceConfig.invalid(store + ".location is not a path");
         }
-    }
-
-    boolean verifiesHost() {
-        return verifiesHost;
     }
 
     SSLEngine engine(Endpoint endpoint) {

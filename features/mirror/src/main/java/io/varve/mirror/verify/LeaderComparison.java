@@ -202,7 +202,7 @@ final class LeaderComparison {
     private Read fetch(SourcePartition partition, long offset) {
         var position = new Fetch.Position(partition, offset, READ_BYTES);
         Fetched response = session.require(session.calls.fetch(
-                new Fetch(partition.leader(), 0, List.of(position), READ_BYTES, FETCH_WAIT_MILLIS, true)));
+                new Fetch(partition.leader(), 0, List.of(position), READ_BYTES, FETCH_WAIT_MILLIS, true, false)));
         try {
             Answer<Fetched.Partition> answer = response.partitions().get(0);
             wasThrottled = answer.failedAs(SourceFailure.Reason.THROTTLED);

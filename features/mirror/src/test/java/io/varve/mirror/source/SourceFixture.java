@@ -111,6 +111,7 @@ abstract class SourceFixture {
                         .toList(),
                 8 << 20,
                 500,
+                false,
                 false);
     }
 

@@ -14,6 +14,7 @@ import io.varve.mirror.api.SourceFailure.Reason;
 import io.varve.mirror.api.SourceGroup;
 import io.varve.mirror.api.SourceMetadata;
 import io.varve.mirror.api.SourcePartition;
+import io.varve.queue.state.QueueProgress;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -89,7 +90,7 @@ class SourceRequestsTest extends SourceFixture {
         broker.on(ApiKeys.FETCH, (FetchRequestData request) -> records(request, new byte[] {1, 2, 3}));
 
         Fetched fetched = await(
-                        source.fetch(new Fetch(1, 0, fetch(0, SECOND, ORDERS).positions(), 8 << 20, 0, true)))
+                        source.fetch(new Fetch(1, 0, fetch(0, SECOND, ORDERS).positions(), 8 << 20, 0, true, false)))
                 .value();
 
         ByteBuffer bytes = ByteBuffer.wrap(new byte[] {1, 2, 3});
@@ -97,8 +98,8 @@ class SourceRequestsTest extends SourceFixture {
         assertThat(fetched.partitions())
                 .extracting(Answer::value)
                 .containsExactly(
-                        new Fetched.Partition(31, 20, 3, bytes, aborted),
-                        new Fetched.Partition(30, 20, 3, bytes, aborted));
+                        new Fetched.Partition(31, 20, 3, bytes, aborted, null),
+                        new Fetched.Partition(30, 20, 3, bytes, aborted, null));
         MockBroker.Received request = broker.received(ApiKeys.FETCH).get(0);
         var body = (FetchRequestData) request.body();
         assertThat(request.version()).isEqualTo(Math.min(newest, 13));
@@ -182,8 +183,8 @@ class SourceRequestsTest extends SourceFixture {
         var offsets = await(source.committedOffsets(groups, false));
 
         assertThat(offsets.keySet()).containsExactlyElementsOf(groups);
-        offsets.forEach(
-                (group, found) -> assertThat(found.value()).containsExactly(new GroupOffset("orders", 0, 11, group)));
+        offsets.forEach((group, found) ->
+                assertThat(found.value()).containsExactly(new GroupOffset("orders", 0, 11, group, QueueProgress.NONE)));
         assertThat(broker.received(ApiKeys.OFFSET_FETCH)).hasSize(isKafka28 ? 120 : 3);
         message(await(source.committedOffsets(groups, true)).get("g7"), Reason.UNSTABLE_OFFSETS);
         assertThat(broker.received(ApiKeys.FIND_COORDINATOR)).hasSize(isKafka28 ? 120 : 3);

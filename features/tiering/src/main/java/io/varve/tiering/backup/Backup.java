@@ -180,9 +180,10 @@ final class Backup {
                                 : bucket.checkpoint(round.key(prefix))
                                         .thenAccept(
                                                 checkpoint -> found[0] = test.test(round, checkpoint) ? round : null)
-                                        .exceptionallyCompose(failure -> Bucket.isDamage(failure)
-                                                ? Bucket.done().thenRun(() -> unreadable.add(round))
-                                                : CompletableFuture.failedFuture(failure)))
+                                        .exceptionally(Bucket.onDamage(failure -> {
+                                            unreadable.add(round);
+                                            return null;
+                                        })))
                 .thenApply(searched -> Optional.ofNullable(found[0]));
     }
 

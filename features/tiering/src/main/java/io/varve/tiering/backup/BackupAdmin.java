@@ -29,23 +29,14 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** Authorizes and audits the calls of {@code remote.proto}, and passes them to the {@link Backups} of this node or of the controller. <i>Thread-safe.</i> */
-public final class BackupAdmin {
+/**
+ * Authorizes and audits the calls of {@code remote.proto}, and passes them to the {@link Backups} of this node or of the controller. <i>Thread-safe.</i>
+ *
+ * @param local returns this node's backups, or throws a {@link BrokerException} if it has no store
+ */
+public record BackupAdmin(Supplier<Backups> local, LeaderRouter router, Controller controller, AuditLog audit) {
     private static final int TEXT_MAX = 1000;
     private static final Duration FORWARD_TIMEOUT = Duration.ofSeconds(5);
-
-    private final Supplier<Backups> local;
-    private final LeaderRouter router;
-    private final Controller controller;
-    private final AuditLog audit;
-
-    /** @param local returns this node's backups, or throws a {@link BrokerException} if it has no store */
-    public BackupAdmin(Supplier<Backups> local, LeaderRouter router, Controller controller, AuditLog audit) {
-        this.local = local;
-        this.router = router;
-        this.controller = controller;
-        this.audit = audit;
-    }
 
     public CompletableFuture<ListRemotePrefixesResponse> list(Caller caller, ListRemotePrefixesRequest request) {
         caller.authorize(request);

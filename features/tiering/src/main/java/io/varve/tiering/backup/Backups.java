@@ -230,12 +230,11 @@ public final class Backups implements AutoCloseable {
     }
 
     private <T> CompletableFuture<T> onLoop(Supplier<CompletableFuture<T>> work) {
-        CompletableFuture<Void> start = new CompletableFuture<>();
-        CompletableFuture<T> result = start.thenCompose(started -> work.get()).exceptionally(failure -> {
-            throw new BrokerException(Bucket.errorOf(failure));
-        });
-        bucket.loop.post(() -> start.complete(null));
-        return result;
+        return Bucket.done()
+                .thenComposeAsync(started -> work.get(), bucket.loop::post)
+                .exceptionally(failure -> {
+                    throw new BrokerException(Bucket.errorOf(failure));
+                });
     }
 
     /** Calls of the store that are in flight may still take effect. */

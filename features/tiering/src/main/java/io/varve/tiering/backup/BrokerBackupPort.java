@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.tiering.backup;
 
+import com.google.common.collect.Lists;
 import io.varve.broker.Broker;
 import io.varve.broker.checkpoint.GroupOffsets;
 import io.varve.broker.checkpoint.OffsetCopy;
@@ -175,8 +176,7 @@ public record BrokerBackupPort(
                 throw new BrokerException(listingErrors.get(0));
             }
             CompletableFuture<Void> added = CompletableFuture.completedFuture(null);
-            for (int from = 0; from < names.size(); from += GROUPS_AT_ONCE) {
-                List<String> some = names.subList(from, Math.min(names.size(), from + GROUPS_AT_ONCE));
+            for (List<String> some : Lists.partition(names, GROUPS_AT_ONCE)) {
                 added = added.thenCompose(before -> bounded(read.apply(some)))
                         .thenAccept(found -> found.forEach(this::add));
             }

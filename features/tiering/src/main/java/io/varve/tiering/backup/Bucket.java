@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.tiering.backup;
 
+import com.google.protobuf.Parser;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Refusals;
 import io.varve.loop.Loop;
@@ -26,6 +27,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -64,15 +66,7 @@ final class Bucket {
     }
 
     <T> CompletableFuture<T> onLoop(CompletableFuture<T> future) {
-        CompletableFuture<T> result = new CompletableFuture<>();
-        var unused = future.whenComplete((value, failure) -> loop.post(() -> {
-            if (failure == null) {
-                result.complete(value);
-            } else {
-                result.completeExceptionally(BrokerException.unwrap(failure));
-            }
-        }));
-        return result;
+        return future.whenCompleteAsync((result, failure) -> {}, loop::post);
     }
 
     CompletableFuture<Void> after(long millis) {
@@ -138,27 +132,29 @@ final class Bucket {
     /** Returns empty if the future fails because an object is missing. */
     static <T> CompletableFuture<Optional<T>> ifExists(CompletableFuture<T> read) {
         return read.thenApply(Optional::of)
-                .exceptionallyCompose(failure -> is(failure, StoreException.Kind.NOT_FOUND)
-                        ? CompletableFuture.completedFuture(Optional.empty())
-                        : CompletableFuture.failedFuture(failure));
+                .exceptionallyCompose(StoreException.on(
+                        StoreException.Kind.NOT_FOUND, () -> CompletableFuture.completedFuture(Optional.empty())));
     }
 
     /** Returns empty if the future fails because an object is missing or corrupt. */
     static <T> CompletableFuture<Optional<T>> ifReadable(CompletableFuture<T> read) {
-        return read.thenApply(Optional::of)
-                .exceptionallyCompose(failure -> isDamage(failure)
-                        ? CompletableFuture.completedFuture(Optional.empty())
-                        : CompletableFuture.failedFuture(failure));
+        return read.thenApply(Optional::of).exceptionally(onDamage(failure -> Optional.empty()));
     }
 
-    static boolean isDamage(Throwable failure) {
-        return is(failure, StoreException.Kind.NOT_FOUND) || is(failure, StoreException.Kind.CORRUPT);
+    /** For {@code exceptionally}: recovers from a missing or corrupt object, and passes on any other failure. */
+    static <T> Function<Throwable, T> onDamage(Function<Throwable, @Nullable T> instead) {
+        return failure -> {
+            if (!StoreException.isDamage(failure)) {
+                throw new CompletionException(BrokerException.unwrap(failure));
+            }
+            return instead.apply(failure);
+        };
     }
 
     static Error errorOf(Throwable failure) {
         return BrokerException.unwrap(failure) instanceof StoreException known
                 ? Refusals.of(
-                        isDamage(known)
+                        StoreException.isDamage(known)
                                 ? ErrorReason.ERROR_REASON_REMOTE_OBJECT_DAMAGED
                                 : ErrorReason.ERROR_REASON_REMOTE_STORE_UNAVAILABLE,
                         String.valueOf(known.getMessage()),
@@ -226,17 +222,22 @@ final class Bucket {
         return Keys.partition(Keys.topic(prefix), partition);
     }
 
+    <T> CompletableFuture<T> get(String key, Formats.Type type, Parser<T> parser) {
+        return call(store -> store.get(key))
+                .thenApply(stored -> Formats.decode(type, parser, key, ByteBuffer.wrap(stored.bytes())));
+    }
+
+    CompletableFuture<Void> delete(String key) {
+        return call(store -> store.delete(key));
+    }
+
     CompletableFuture<UUID> storeId() {
-        return call(store -> store.get(Keys.STORE))
-                .thenApply(stored -> Uuids.fromBytes(Formats.decode(
-                                Formats.Type.STORE, StoreIdentity.parser(), Keys.STORE, ByteBuffer.wrap(stored.bytes()))
-                        .getStoreId()));
+        return get(Keys.STORE, Formats.Type.STORE, StoreIdentity.parser())
+                .thenApply(identity -> Uuids.fromBytes(identity.getStoreId()));
     }
 
     CompletableFuture<Checkpoint> checkpoint(String key) {
-        return call(store -> store.get(key))
-                .thenApply(stored -> Formats.decode(
-                        Formats.Type.CHECKPOINT, Checkpoint.parser(), key, ByteBuffer.wrap(stored.bytes())));
+        return get(key, Formats.Type.CHECKPOINT, Checkpoint.parser());
     }
 
     CompletableFuture<Void> put(String key, Checkpoint checkpoint) {
@@ -253,6 +254,18 @@ final class Bucket {
         String key = Keys.object(directory, page);
         return call(store -> store.get(key))
                 .thenApply(stored -> Formats.page(key, page, ByteBuffer.wrap(stored.bytes())));
+    }
+
+    /** Lends a whole data object to the reader, until the reader's future completes. It counts against the read budget meanwhile (O12). */
+    CompletableFuture<Void> withObject(
+            BackupPort port, String key, ObjectEntry entry, Function<ByteBuffer, CompletableFuture<Void>> reader) {
+        int size = Math.toIntExact(entry.getSizeBytes()) + entry.getIndexBytes();
+        Runnable release = port.charge(size);
+        return done().thenCompose(charged -> call(store -> store.read(key, 0, size)))
+                .thenCompose(object -> done().thenCompose(
+                                read -> reader.apply(object.nioBuffer().slice()))
+                        .whenComplete((done, failure) -> object.release()))
+                .whenComplete((done, failure) -> release.run());
     }
 
     static List<Integer> numbers(int count) {

@@ -112,9 +112,7 @@ record Catalog(Bucket bucket, BackupPort port) {
         return backup.measure(parallel)
                 .thenApply(measured ->
                         description.setSizeBytes(backup.sizeBytes).setRestorePointMs(Round.timeOf(backup.restorePoint)))
-                .exceptionallyCompose(failure -> Bucket.isDamage(failure)
-                        ? CompletableFuture.completedFuture(description.setError(Bucket.errorOf(failure)))
-                        : CompletableFuture.failedFuture(failure))
+                .exceptionally(Bucket.onDamage(failure -> description.setError(Bucket.errorOf(failure))))
                 .thenApply(complete -> Optional.of(complete.build()));
     }
 }

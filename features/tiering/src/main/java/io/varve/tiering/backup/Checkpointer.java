@@ -304,9 +304,7 @@ final class Checkpointer {
                         backup -> backup.describe()
                                 .thenCompose(described -> backup.measure(1))
                                 .thenAccept(measured -> backups.add(backup))
-                                .exceptionallyCompose(failure -> Bucket.isDamage(failure)
-                                        ? Bucket.done()
-                                        : CompletableFuture.failedFuture(failure)))
+                                .exceptionally(Bucket.onDamage(failure -> null)))
                 .thenCompose(measured -> Backup.commonRestorePoint(bucket, backups))
                 .thenCompose(common -> {
                     // One bad response must not cost the others the round that they share with that prefix.
@@ -341,6 +339,6 @@ final class Checkpointer {
                     .filter(round -> !restorePoints.contains(round))
                     .forEach(round -> surplus.add(round.key(backup.prefix)));
         }
-        return bucket.each(surplus, Bucket.PARALLEL, key -> bucket.call(store -> store.delete(key)));
+        return bucket.each(surplus, Bucket.PARALLEL, bucket::delete);
     }
 }

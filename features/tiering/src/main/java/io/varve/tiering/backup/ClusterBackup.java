@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.tiering.backup;
 
-import com.google.protobuf.Parser;
 import io.varve.metadata.image.RemotePrefix;
 import io.varve.proto.state.v1.StatePage;
 import io.varve.proto.tiering.v1.ClusterIndex;
@@ -10,7 +9,6 @@ import io.varve.proto.tiering.v1.ListedPoint;
 import io.varve.proto.tiering.v1.Manifest;
 import io.varve.tiering.format.Formats;
 import io.varve.tiering.format.Keys;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -30,21 +28,14 @@ record ClusterBackup(String writer, ClusterIndex index) {
                 .thenCompose(writers -> bucket.each(
                         writers,
                         1,
-                        writer -> open(bucket, writer)
-                                .thenAccept(all::add)
-                                .exceptionallyCompose(failure -> Bucket.isDamage(failure)
-                                        ? Bucket.done()
-                                        : CompletableFuture.failedFuture(failure))))
+                        writer ->
+                                Bucket.ifReadable(open(bucket, writer)).thenAccept(found -> found.ifPresent(all::add))))
                 .thenApply(opened -> all);
     }
 
     static CompletableFuture<ClusterBackup> open(Bucket bucket, String writer) {
-        return read(bucket, Formats.Type.CLUSTER_INDEX, ClusterIndex.parser(), indexKey(writer))
+        return bucket.get(indexKey(writer), Formats.Type.CLUSTER_INDEX, ClusterIndex.parser())
                 .thenApply(index -> new ClusterBackup(writer, index));
-    }
-
-    static CompletableFuture<Void> delete(Bucket bucket, List<String> keys) {
-        return bucket.each(keys, Bucket.PARALLEL, key -> bucket.call(store -> store.delete(key)));
     }
 
     Optional<ListedPoint> newest(Predicate<ListedPoint> test) {
@@ -56,11 +47,11 @@ record ClusterBackup(String writer, ClusterIndex index) {
     }
 
     static CompletableFuture<ClusterPoint> point(Bucket bucket, String point) {
-        return read(bucket, Formats.Type.CLUSTER_POINT, ClusterPoint.parser(), pointKey(point));
+        return bucket.get(pointKey(point), Formats.Type.CLUSTER_POINT, ClusterPoint.parser());
     }
 
     static CompletableFuture<StatePage> page(Bucket bucket, String point, String kind, int number) {
-        return read(bucket, Formats.Type.STATE, StatePage.parser(), pageKey(point, kind, number));
+        return bucket.get(pageKey(point, kind, number), Formats.Type.STATE, StatePage.parser());
     }
 
     /** Returns the manifest of a kept partition. It has no pages, and its objects are under {@link Keys#kept}. */
@@ -87,10 +78,5 @@ record ClusterBackup(String writer, ClusterIndex index) {
 
     static String manifestKey(String point, RemotePrefix prefix, int partition) {
         return checkpointKey(point, prefix) + "-" + partition;
-    }
-
-    private static <T> CompletableFuture<T> read(Bucket bucket, Formats.Type type, Parser<T> parser, String key) {
-        return bucket.call(store -> store.get(key))
-                .thenApply(stored -> Formats.decode(type, parser, key, ByteBuffer.wrap(stored.bytes())));
     }
 }

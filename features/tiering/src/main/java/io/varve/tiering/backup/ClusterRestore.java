@@ -336,7 +336,7 @@ record ClusterRestore(Bucket bucket, BackupPort port, RestoreNotes notes, boolea
 
     private CompletableFuture<Void> deleteCopyIfUnused() {
         return pending(marker()).isEmpty() && !hasTopic(TopicImage::isRestoring)
-                ? bucket.walk(marker().get(COPY), object -> bucket.call(store -> store.delete(object.key())))
+                ? bucket.walk(marker().get(COPY), object -> bucket.delete(object.key()))
                 : Bucket.done();
     }
 

@@ -86,7 +86,7 @@ final class KeptObjects {
                 obsolete,
                 1,
                 some -> bucket.each(points, Bucket.PARALLEL, listed -> spare(some, listed))
-                        .thenCompose(spared -> ClusterBackup.delete(bucket, List.copyOf(some.keys))));
+                        .thenCompose(spared -> bucket.each(List.copyOf(some.keys), Bucket.PARALLEL, bucket::delete)));
     }
 
     private CompletableFuture<Void> spare(Obsolete some, String listed) {

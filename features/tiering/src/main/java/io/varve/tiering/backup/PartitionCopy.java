@@ -158,8 +158,7 @@ final class PartitionCopy {
         return markers.thenCompose(stored ->
                         bucket.call(store -> store.putIf(Keys.manifest(to), Formats.encode(manifest.build()), null)))
                 .thenApply(version -> manifest.build())
-                .exceptionallyCompose(failure -> Bucket.is(failure, StoreException.Kind.CONDITION_FAILED)
-                        ? bucket.manifest(to)
-                        : CompletableFuture.failedFuture(failure));
+                .exceptionallyCompose(
+                        StoreException.on(StoreException.Kind.CONDITION_FAILED, () -> bucket.manifest(to)));
     }
 }

@@ -120,30 +120,20 @@ final class PartitionCut {
             ObjectEntry entry, BiFunction<ByteBuffer, Footer, CompletableFuture<Void>> reader) {
         String key = Keys.object(from, entry);
         int size = Math.toIntExact(entry.getSizeBytes());
-        Runnable release = port.charge(entry.getSizeBytes() + entry.getIndexBytes());
-        return bucket.call(store -> store.read(key, 0, size + entry.getIndexBytes()))
-                .thenCompose(object -> {
-                    try {
-                        ByteBuffer bytes = object.nioBuffer().slice();
-                        ByteBuffer batches = Formats.batches(key, entry, bytes);
-                        int at = 0;
-                        while (at < size && BatchHeader.nextOffset(batches, at) <= cutOffset) {
-                            at += BatchHeader.sizeInBytes(batches, at);
-                        }
-                        if (at < size
-                                && BatchHeader.baseOffset(batches, at) < cutOffset
-                                && BatchHeader.recordCount(batches, at) > 0) {
-                            throw StoreException.corrupt(
-                                    key, "the restore point's offset " + cutOffset + " lies inside a batch");
-                        }
-                        return reader.apply(
-                                batches.slice(0, at),
-                                Formats.footer(key, entry, bytes.slice(size, entry.getIndexBytes())));
-                    } finally {
-                        object.release();
-                    }
-                })
-                .whenComplete((done, failure) -> release.run());
+        return bucket.withObject(port, key, entry, bytes -> {
+            ByteBuffer batches = Formats.batches(key, entry, bytes);
+            int at = 0;
+            while (at < size && BatchHeader.nextOffset(batches, at) <= cutOffset) {
+                at += BatchHeader.sizeInBytes(batches, at);
+            }
+            if (at < size
+                    && BatchHeader.baseOffset(batches, at) < cutOffset
+                    && BatchHeader.recordCount(batches, at) > 0) {
+                throw StoreException.corrupt(key, "the restore point's offset " + cutOffset + " lies inside a batch");
+            }
+            return reader.apply(
+                    batches.slice(0, at), Formats.footer(key, entry, bytes.slice(size, entry.getIndexBytes())));
+        });
     }
 
     private CompletableFuture<Void> findOpen(ByteBuffer batches) {

@@ -80,7 +80,8 @@ final class PointIndex {
                     return Bucket.done();
                 })
                 .thenCompose(listed -> commit(points -> points.add(point)))
-                .thenCompose(done -> ClusterBackup.delete(bucket, unlisted).exceptionally(PointIndex::logSweep));
+                .thenCompose(done ->
+                        bucket.each(unlisted, Bucket.PARALLEL, bucket::delete).exceptionally(PointIndex::logSweep));
     }
 
     /** A missing permission to delete is no reason to stop the backup. */

@@ -239,7 +239,7 @@ final class Purger {
 
         private CompletableFuture<Void> delete(ObjectStore.Listed object) {
             requireUnused();
-            return bucket.call(store -> store.delete(object.key()))
+            return bucket.delete(object.key())
                     .thenRun(() -> progress.setDeletedObjects(progress.getDeletedObjects() + 1)
                             .setDeletedBytes(progress.getDeletedBytes() + object.sizeBytes()));
         }

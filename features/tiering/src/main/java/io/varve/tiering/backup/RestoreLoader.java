@@ -187,22 +187,15 @@ final class RestoreLoader {
         private CompletableFuture<Void> appendObject(ObjectEntry entry) {
             String key = Keys.object(load.directory(), entry);
             int size = Math.toIntExact(entry.getSizeBytes());
-            Runnable release = port.charge(entry.getSizeBytes() + entry.getIndexBytes());
-            return Bucket.done()
-                    .thenCompose(charged -> bucket.call(store -> store.read(key, 0, size + entry.getIndexBytes())))
-                    .thenCompose(object -> Bucket.done()
-                            .thenCompose(read -> {
-                                ByteBuffer bytes = object.nioBuffer().slice();
-                                Footer footer = Formats.footer(key, entry, bytes.slice(size, entry.getIndexBytes()));
-                                return bucket.each(footer.getBlocksList(), 1, block -> {
-                                    ByteBuffer batches = bytes.slice(bytes.position(), block.getSizeBytes());
-                                    bytes.position(bytes.position() + block.getSizeBytes());
-                                    Formats.verify(key, block, batches);
-                                    return append(copy -> copy.addAll(batches));
-                                });
-                            })
-                            .whenComplete((appended, failure) -> object.release()))
-                    .whenComplete((appended, failure) -> release.run());
+            return bucket.withObject(port, key, entry, bytes -> {
+                Footer footer = Formats.footer(key, entry, bytes.slice(size, entry.getIndexBytes()));
+                return bucket.each(footer.getBlocksList(), 1, block -> {
+                    ByteBuffer batches = bytes.slice(bytes.position(), block.getSizeBytes());
+                    bytes.position(bytes.position() + block.getSizeBytes());
+                    Formats.verify(key, block, batches);
+                    return append(copy -> copy.addAll(batches));
+                });
+            });
         }
 
         /** X7: the copy's producer ids cannot collide with those that this cluster issues. */

@@ -25,6 +25,7 @@ import io.varve.proto.v1.RestoreTopicsRequest;
 import io.varve.proto.v1.RestoreTopicsResponse;
 import io.varve.proto.v1.TopicRestorePlan;
 import io.varve.tiering.backup.Backup.Round;
+import io.varve.tiering.store.StoreException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -157,7 +158,7 @@ final class RestorePlan {
                 backup -> backup.measure(Math.max(1, Bucket.PARALLEL / backups.size()))
                         .thenCompose(measured -> at.isCut() ? at.cut(backup, notes) : Bucket.done())
                         .exceptionallyCompose(failure -> {
-                            if (!isCluster || !request.getForce() || !Bucket.isDamage(failure)) {
+                            if (!isCluster || !request.getForce() || !StoreException.isDamage(failure)) {
                                 return CompletableFuture.failedFuture(failure);
                             }
                             selected.values().remove(backup);
@@ -409,7 +410,7 @@ final class RestorePlan {
                 .exceptionallyCompose(failure -> BrokerException.unwrap(failure) instanceof MetadataRejection rejection
                                 && rejection.outcome() == Outcome.OUTCOME_NOT_APPLIED
                         // An equal request may have been faster.
-                        ? bucket.call(store -> store.delete(key))
+                        ? bucket.delete(key)
                                 .thenCompose(deleted -> begun(name).isPresent() ? Bucket.done() : refused(failure))
                         : refused(failure));
     }

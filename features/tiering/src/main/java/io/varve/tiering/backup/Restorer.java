@@ -188,7 +188,7 @@ final class Restorer {
                 LOG.warn("{}", sentence);
             }
             dueMillis = bucket.nowMillis() + bucket.settings.retryMillis();
-            if (Bucket.isDamage(failure) || Bucket.is(failure, StoreException.Kind.MISCONFIGURED)) {
+            if (StoreException.isDamage(failure) || Bucket.is(failure, StoreException.Kind.MISCONFIGURED)) {
                 progress.clearWaiting()
                         .setError(error.toBuilder()
                                 .setMessage(sentence)

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.tiering.check;
 
+import static io.varve.tiering.store.StoreException.on;
+
 import io.netty.buffer.ByteBuf;
 import io.varve.proto.Uuids;
 import io.varve.proto.tiering.v1.StoreIdentity;
@@ -14,7 +16,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -145,11 +146,6 @@ public final class CheckedStore implements ObjectStore {
             return (kind == Kind.NOT_FOUND ? confirmAbsence() : PASSED)
                     .thenCompose(confirmed -> CompletableFuture.<T>failedFuture(failure));
         }));
-    }
-
-    private static <T> Function<Throwable, CompletableFuture<T>> on(Kind kind, Supplier<CompletableFuture<T>> instead) {
-        return failure ->
-                StoreException.of(failure).kind() == kind ? instead.get() : CompletableFuture.failedFuture(failure);
     }
 
     @Override

@@ -19,19 +19,10 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /** Confirms that all nodes use the same suitable store, before a topic is tiered (O1). <i>Thread-safe.</i> */
-public final class ClusterStoreCheck {
+public record ClusterStoreCheck(
+        int nodeId, LeaderRouter router, @Nullable CheckedStore store) {
     /** Shorter than the clients' request timeout, so that they get the cause. */
     private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(20);
-
-    private final int nodeId;
-    private final LeaderRouter router;
-    private final @Nullable CheckedStore store;
-
-    public ClusterStoreCheck(int nodeId, LeaderRouter router, @Nullable CheckedStore store) {
-        this.nodeId = nodeId;
-        this.router = router;
-        this.store = store;
-    }
 
     /** Completes with the id of this node's store, and fails with a {@link BrokerException} if it has none or is unsuitable. */
     public CompletableFuture<CheckStoreResponse> answer() {

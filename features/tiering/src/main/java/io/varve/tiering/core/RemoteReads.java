@@ -25,11 +25,6 @@ final class RemoteReads {
         this.onChange = onChange;
     }
 
-    static boolean isDamage(Throwable failure) {
-        StoreException.Kind kind = StoreException.of(failure).kind();
-        return kind == StoreException.Kind.NOT_FOUND || kind == StoreException.Kind.CORRUPT;
-    }
-
     /** Returns the sentence about the first damaged object that a reader has met, or an empty string. */
     String damage() {
         return damage;
@@ -38,7 +33,7 @@ final class RemoteReads {
     CompletableFuture<RemoteLog.Block> read(long offset, boolean isSequential) {
         CompletableFuture<RemoteLog.Block> block = node.reader.read(manifests.prefix, offset, isSequential);
         var unused = block.whenComplete((read, failure) -> {
-            if (failure != null && isDamage(failure)) {
+            if (failure != null && StoreException.isDamage(failure)) {
                 node.loop.post(() -> found(offset, failure));
             }
         });

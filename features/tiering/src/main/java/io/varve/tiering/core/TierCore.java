@@ -370,7 +370,7 @@ final class TierCore implements RemoteLog {
                 Throwable cause = BrokerException.unwrap(failure);
                 sweepRetryAtNanos = node.loop.nowNanos()
                         + node.settings.timers().backoffMax().toNanos()
-                                * (RemoteReads.isDamage(cause) ? DAMAGE_BACKOFFS : 1);
+                                * (StoreException.isDamage(cause) ? DAMAGE_BACKOFFS : 1);
                 sweepError = manifests.describe(cause);
             } else if (current.isFinished()) {
                 sweepError = "";

@@ -18,6 +18,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -228,7 +229,7 @@ public final class Tiering implements RemoteLog.Opener {
 
     /** Limits the operations of one kind. A partition that waits for a slot holds nothing, and can do other work meanwhile. */
     static final class Slots {
-        private final Set<TierCore> waiting = new LinkedHashSet<>();
+        private final SequencedSet<TierCore> waiting = new LinkedHashSet<>();
         private int free = OPERATIONS_PER_KIND;
 
         /** Takes a slot, or else polls the partition when its turn has come. */
@@ -244,9 +245,7 @@ public final class Tiering implements RemoteLog.Opener {
         void release() {
             free++;
             while (free > 0 && !waiting.isEmpty()) {
-                TierCore next = waiting.iterator().next();
-                waiting.remove(next);
-                next.poll();
+                waiting.removeFirst().poll();
             }
         }
     }

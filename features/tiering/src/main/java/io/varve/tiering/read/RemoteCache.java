@@ -10,7 +10,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.SequencedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -68,9 +68,9 @@ final class RemoteCache {
     // Guarded by this. The sets hold what can be evicted, least recently used first.
     private final Map<String, Slot<?>> slots = new HashMap<>();
     private final Deque<Load<?>> queue = new ArrayDeque<>();
-    private final Set<Slot<?>> indexes = new LinkedHashSet<>();
-    private final Set<Slot<?>> usedBlocks = new LinkedHashSet<>();
-    private final Set<Slot<?>> aheadBlocks = new LinkedHashSet<>();
+    private final SequencedSet<Slot<?>> indexes = new LinkedHashSet<>();
+    private final SequencedSet<Slot<?>> usedBlocks = new LinkedHashSet<>();
+    private final SequencedSet<Slot<?>> aheadBlocks = new LinkedHashSet<>();
     private long usedBytes;
     private long indexBytes;
     private long aheadBytes;
@@ -157,7 +157,7 @@ final class RemoteCache {
             }
             // The reader of such a block has left, or is too slow to gain from it.
             while (isOldestIdle(aheadBlocks)) {
-                evict(first(aheadBlocks));
+                evict(aheadBlocks.getFirst());
             }
             slot = new Slot<>(item);
             boolean isAllowed = !item.isBlock() || aheadBytes + slot.bytes <= budgetBytes * 2 / 3;
@@ -241,13 +241,13 @@ final class RemoteCache {
     private boolean makeRoom(long bytes, boolean isNeeded) {
         while (usedBytes + bytes > budgetBytes) {
             if (indexBytes > budgetBytes / 2 || isOldestIdle(indexes)) {
-                evict(first(indexes));
+                evict(indexes.getFirst());
             } else if (!usedBlocks.isEmpty()) {
-                evict(first(usedBlocks));
+                evict(usedBlocks.getFirst());
             } else if (isNeeded && !aheadBlocks.isEmpty()) {
-                evict(first(aheadBlocks));
+                evict(aheadBlocks.getFirst());
             } else if (isNeeded && busy == 0 && !indexes.isEmpty()) {
-                evict(first(indexes));
+                evict(indexes.getFirst());
             } else {
                 return false;
             }
@@ -255,12 +255,8 @@ final class RemoteCache {
         return true;
     }
 
-    private boolean isOldestIdle(Set<Slot<?>> set) {
-        return !set.isEmpty() && startedBytes - first(set).wantedAt > 3 * budgetBytes;
-    }
-
-    private static Slot<?> first(Set<Slot<?>> set) {
-        return set.iterator().next();
+    private boolean isOldestIdle(SequencedSet<Slot<?>> set) {
+        return !set.isEmpty() && startedBytes - set.getFirst().wantedAt > 3 * budgetBytes;
     }
 
     private void reserve(Slot<?> slot) {
@@ -326,7 +322,7 @@ final class RemoteCache {
             waiters -= slot.waiters;
             busy--;
             evict(slot);
-            failures = failure.kind() == Kind.NOT_FOUND || failure.kind() == Kind.CORRUPT ? 0 : failures + 1;
+            failures = StoreException.isDamage(failure) ? 0 : failures + 1;
             isDown = failures >= FAILURES_MAX;
         }
         if (isDown) {

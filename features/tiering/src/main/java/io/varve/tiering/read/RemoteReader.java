@@ -226,13 +226,10 @@ public final class RemoteReader implements AutoCloseable {
             }
             return lookup.apply(manifest);
         };
-        return cache.get(item).thenCompose(checked).exceptionallyCompose(failure -> {
-            if (StoreException.of(failure).kind() != Kind.NOT_FOUND) {
-                return CompletableFuture.failedFuture(failure);
-            }
+        return cache.get(item).thenCompose(checked).exceptionallyCompose(StoreException.on(Kind.NOT_FOUND, () -> {
             cache.forget(key);
             return cache.get(item).thenCompose(checked);
-        });
+        }));
     }
 
     /** Finds the first block that ends above {@code from} and has a timestamp of at least {@code timestamp}. */

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.tiering.store;
 
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
+import io.varve.broker.error.BrokerException;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A failed call of an {@link ObjectStore}, or an object that cannot be decoded. The message is one sentence for an operator. */
@@ -40,13 +42,21 @@ public final class StoreException extends RuntimeException {
 
     /** Returns the failure of a future as a StoreException. Anything unexpected counts as {@code UNAVAILABLE}. */
     public static StoreException of(Throwable failure) {
-        if ((failure instanceof CompletionException || failure instanceof ExecutionException)
-                && failure.getCause() != null) {
-            return of(failure.getCause());
-        }
-        return failure instanceof StoreException known
+        Throwable cause = BrokerException.unwrap(failure);
+        return cause instanceof StoreException known
                 ? known
-                : new StoreException(Kind.UNAVAILABLE, "a call of the remote store failed: " + failure, failure);
+                : new StoreException(Kind.UNAVAILABLE, "a call of the remote store failed: " + cause, cause);
+    }
+
+    /** Whether a future has failed because an object is missing or corrupt. */
+    public static boolean isDamage(Throwable failure) {
+        Kind kind = of(failure).kind;
+        return kind == Kind.NOT_FOUND || kind == Kind.CORRUPT;
+    }
+
+    /** For {@code exceptionallyCompose}: recovers from one kind of failure, and passes on the others. */
+    public static <T> Function<Throwable, CompletableFuture<T>> on(Kind kind, Supplier<CompletableFuture<T>> instead) {
+        return failure -> of(failure).kind == kind ? instead.get() : CompletableFuture.failedFuture(failure);
     }
 
     public static StoreException notFound(String key) {

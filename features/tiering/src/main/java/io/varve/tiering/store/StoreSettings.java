@@ -22,19 +22,9 @@ public record StoreSettings(
         String secretAccessKey,
         @Nullable String encryption,
         @Nullable String kmsKeyId) {
-    /** Leaves encryption to the bucket's default. */
-    public StoreSettings(
-            URI url,
-            @Nullable URI endpoint,
-            String region,
-            boolean pathStyle,
-            @Nullable String accessKeyId,
-            String secretAccessKey) {
-        this(url, endpoint, region, pathStyle, accessKeyId, secretAccessKey, null, null);
-    }
 
     public static StoreSettings directory(URI url) {
-        return new StoreSettings(url, null, "", false, null, "");
+        return new StoreSettings(url, null, "", false, null, "", null, null);
     }
 
     /** Omits the credentials. */

@@ -47,11 +47,8 @@ public final class ThreadedStore implements ObjectStore, AutoCloseable {
     private final Duration deadline;
     private final ThreadPoolExecutor reads = BoundedPool.of("varve-remote-read", THREADS, QUEUED_MAX);
     private final ThreadPoolExecutor writes = BoundedPool.of("varve-remote-write", THREADS, QUEUED_MAX);
-    private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, task -> {
-        Thread thread = new Thread(task, "varve-remote-deadline");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(
+            1, Thread.ofPlatform().name("varve-remote-deadline").daemon().factory());
     private final AtomicLongArray requests = new AtomicLongArray(Operation.values().length);
     private final AtomicLongArray errors = new AtomicLongArray(Operation.values().length);
     private final AtomicLong readBytes = new AtomicLong();

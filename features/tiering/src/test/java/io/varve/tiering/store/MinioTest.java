@@ -70,7 +70,8 @@ class MinioTest extends ObjectStoreContract {
     private static ThreadedStore open() {
         URI url = URI.create("s3://varve/a%20cluster/" + PREFIXES.incrementAndGet());
         return ThreadedStore.open(
-                new StoreSettings(url, endpoint, "us-east-1", true, USER, SECRET), UnpooledByteBufAllocator.DEFAULT);
+                new StoreSettings(url, endpoint, "us-east-1", true, USER, SECRET, null, null),
+                UnpooledByteBufAllocator.DEFAULT);
     }
 
     @AfterEach

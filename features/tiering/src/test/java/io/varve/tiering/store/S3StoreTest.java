@@ -73,7 +73,8 @@ class S3StoreTest {
 
     private static ThreadedStore open(URI endpoint, @Nullable String accessKey) {
         return ThreadedStore.open(
-                new StoreSettings(URI.create("s3://bucket/prefix"), endpoint, "eu-west-1", true, accessKey, "secret"),
+                new StoreSettings(
+                        URI.create("s3://bucket/prefix"), endpoint, "eu-west-1", true, accessKey, "secret", null, null),
                 UnpooledByteBufAllocator.DEFAULT);
     }
 

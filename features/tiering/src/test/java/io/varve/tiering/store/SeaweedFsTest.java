@@ -126,7 +126,7 @@ class SeaweedFsTest extends ObjectStoreContract {
 
     private static ThreadedStore open(String url, String accessKey, String secret) {
         return ThreadedStore.open(
-                new StoreSettings(URI.create(url), endpoint, "us-east-1", true, accessKey, secret),
+                new StoreSettings(URI.create(url), endpoint, "us-east-1", true, accessKey, secret, null, null),
                 UnpooledByteBufAllocator.DEFAULT);
     }
 

@@ -222,8 +222,8 @@ final class FetchWorld implements FetchPort {
                     ? ByteBuffer.allocate(0)
                     : log.read(position.offset(), fetch.maxBytes() - bytes);
             bytes += records.remaining();
-            partitions.add(
-                    Answer.of(new Fetched.Partition(log.end, log.lastStableOffset(), log.start, records, List.of())));
+            partitions.add(Answer.of(
+                    new Fetched.Partition(log.end, log.lastStableOffset(), log.start, records, List.of(), null)));
         }
         if (bytes > poolBytes) {
             return Answer.failed(Reason.OVERSIZED, "the response has " + bytes + " bytes");
