@@ -128,34 +128,20 @@ public final class GroupCoordinator implements AutoCloseable {
             HeartbeatRequest first,
             Consumer<HeartbeatResponse> onHeartbeat,
             Consumer<Error> onEnd) {
-        OpenSession session = new OpenSession();
-        runtime.execute(() -> session.open = sessions.open(caller, first, new MemberSession.Listener() {
+        MemberSession session = new MemberSession(caller, first, onHeartbeat, onEnd);
+        runtime.execute(() -> sessions.open(session, first));
+        return new Session() {
+
             @Override
-            public void onHeartbeat(HeartbeatResponse response) {
-                onHeartbeat.accept(response);
+            public void heartbeat(HeartbeatRequest request) {
+                runtime.execute(() -> sessions.heartbeat(session, request));
             }
 
             @Override
-            public void onEnd(Error error) {
-                onEnd.accept(error);
+            public void close() {
+                runtime.execute(() -> sessions.close(session));
             }
-        }));
-        return session;
-    }
-
-    private final class OpenSession implements Session {
-        @SuppressWarnings("NullAway.Init") // set by the first event, before any other
-        private MemberSession open;
-
-        @Override
-        public void heartbeat(HeartbeatRequest request) {
-            runtime.execute(() -> sessions.heartbeat(open, request));
-        }
-
-        @Override
-        public void close() {
-            runtime.execute(() -> sessions.close(open));
-        }
+        };
     }
 
     public CompletableFuture<HeartbeatResponse> heartbeat(GroupClient caller, HeartbeatRequest request) {

@@ -6,6 +6,7 @@ import io.varve.proto.v1.HeartbeatRequest;
 import io.varve.proto.v1.HeartbeatResponse;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,25 +14,19 @@ import org.jspecify.annotations.Nullable;
  * *Confined to the groups' loop.*
  */
 final class MemberSession {
-    /** Where answers go. Called where the groups run: an implementation enqueues and returns. */
-    interface Listener {
-        void onHeartbeat(HeartbeatResponse response);
-
-        /** The session is over. */
-        void onEnd(Error error);
-    }
 
     /** Heartbeats that a client may have sent without an answer. */
     static final int UNANSWERED_MAX = 16;
 
     final GroupClient caller;
-    final Listener listener;
+    final Consumer<Error> onEnd;
     final String group;
     final String member;
     final String instance;
     /** Of the client, not answered yet; the first one is under way. */
     final Deque<HeartbeatRequest> asked = new ArrayDeque<>();
 
+    private final Consumer<HeartbeatResponse> onHeartbeat;
     private final SentAssignments handedOut = new SentAssignments();
     int epoch;
     long heardMillis;
@@ -39,9 +34,15 @@ final class MemberSession {
     boolean hasNews; // the group changed since the last heartbeat began
     boolean ended;
 
-    MemberSession(GroupClient caller, Listener listener, HeartbeatRequest first) {
+    /** Both callbacks run on the coordinator's loop, and must not block. */
+    MemberSession(
+            GroupClient caller,
+            HeartbeatRequest first,
+            Consumer<HeartbeatResponse> onHeartbeat,
+            Consumer<Error> onEnd) {
         this.caller = caller;
-        this.listener = listener;
+        this.onHeartbeat = onHeartbeat;
+        this.onEnd = onEnd;
         this.group = first.getGroup();
         this.member = first.getMemberId();
         this.instance = first.getInstanceId();
@@ -53,7 +54,7 @@ final class MemberSession {
     }
 
     void tell(HeartbeatResponse response) {
-        listener.onHeartbeat(handedOut.numbered(response));
+        onHeartbeat.accept(handedOut.numbered(response));
     }
 
     /** What to say next for the member; null if there is nothing. */

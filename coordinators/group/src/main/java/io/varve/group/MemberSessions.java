@@ -73,13 +73,12 @@ final class MemberSessions {
     }
 
     /** Starts a session with a stream's first heartbeat. An older stream of the same member ends, because the client has abandoned it. */
-    MemberSession open(GroupClient caller, HeartbeatRequest first, MemberSession.Listener listener) {
-        MemberSession session = new MemberSession(caller, listener, first);
+    void open(MemberSession session, HeartbeatRequest first) {
         MemberSession before = sessions.computeIfAbsent(session.group, group -> new HashMap<>())
                 .put(session.member, session);
         if (before != null) {
             before.ended = true;
-            before.listener.onEnd(ErrorReasons.error(
+            before.onEnd.accept(ErrorReasons.error(
                     ErrorReason.ERROR_REASON_NETWORK_EXCEPTION,
                     "group " + session.group + ": the member has opened a newer stream"));
         }
@@ -87,7 +86,6 @@ final class MemberSessions {
             gone.remove(new Instance(session.group, session.instance), session.member); // Only the stream had failed.
         }
         heartbeat(session, first);
-        return session;
     }
 
     void heartbeat(MemberSession session, HeartbeatRequest request) {
@@ -131,7 +129,7 @@ final class MemberSessions {
     private void end(MemberSession session, Error error) {
         if (!session.ended) {
             close(session);
-            session.listener.onEnd(error);
+            session.onEnd.accept(error);
         }
     }
 
@@ -154,41 +152,42 @@ final class MemberSessions {
         session.underWay = true;
         session.hasNews = false;
         coordinator.writeNow(
-                GroupSettings.partitionOf(session.group), groups -> heartbeat(groups, session, next), new Reply<>() {
-                    @Override
-                    public void answered(HeartbeatResponse response) {
-                        session.underWay = false;
-                        boolean news = response.hasAssignment() || response.getMemberEpoch() != session.epoch;
-                        session.answered(response);
-                        if (own) {
-                            session.asked.pollFirst();
-                        }
-                        if (session.ended) {
-                            return;
-                        }
-                        if (own || news) {
-                            session.tell(response);
-                        }
-                        if (response.getMemberEpoch() < 0) { // The member has left the group.
-                            close(session);
-                        } else {
-                            toTell.add(session);
-                        }
-                    }
+                GroupSettings.partitionOf(session.group),
+                groups -> heartbeat(groups, session, next),
+                Reply.of(response -> answered(session, own, response), error -> failed(session, error)));
+    }
 
-                    @Override
-                    public void failed(Error error) {
-                        session.underWay = false;
-                        String before = error.getReason() == ErrorReason.ERROR_REASON_UNRELEASED_INSTANCE_ID
-                                ? gone.remove(new Instance(session.group, session.instance))
-                                : null;
-                        if (before == null) {
-                            end(session, error);
-                        } else {
-                            release(session, before, error);
-                        }
-                    }
-                });
+    /** @param own whether the member has sent the heartbeat itself */
+    private void answered(MemberSession session, boolean own, HeartbeatResponse response) {
+        session.underWay = false;
+        boolean news = response.hasAssignment() || response.getMemberEpoch() != session.epoch;
+        session.answered(response);
+        if (own) {
+            session.asked.pollFirst();
+        }
+        if (session.ended) {
+            return;
+        }
+        if (own || news) {
+            session.tell(response);
+        }
+        if (response.getMemberEpoch() < 0) { // The member has left the group.
+            close(session);
+        } else {
+            toTell.add(session);
+        }
+    }
+
+    private void failed(MemberSession session, Error error) {
+        session.underWay = false;
+        String before = error.getReason() == ErrorReason.ERROR_REASON_UNRELEASED_INSTANCE_ID
+                ? gone.remove(new Instance(session.group, session.instance))
+                : null;
+        if (before == null) {
+            end(session, error);
+        } else {
+            release(session, before, error);
+        }
     }
 
     /** Removes a static member whose stream broke, so that its successor can join without waiting for the session timeout. */
@@ -202,17 +201,7 @@ final class MemberSessions {
         coordinator.writeNow(
                 GroupSettings.partitionOf(successor.group),
                 groups -> groups.heartbeat(successor.caller, leave),
-                new Reply<>() {
-                    @Override
-                    public void answered(HeartbeatResponse response) {
-                        sendNext(successor);
-                    }
-
-                    @Override
-                    public void failed(Error error) {
-                        end(successor, refusal);
-                    }
-                });
+                Reply.of(released -> sendNext(successor), error -> end(successor, refusal)));
     }
 
     /**

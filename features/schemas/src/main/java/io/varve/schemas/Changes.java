@@ -99,12 +99,12 @@ public final class Changes {
     }
 
     private Change<?> decide(RegistryState state, SchemaParser parser, Message request) {
-        if (request instanceof RegisterSchemaRequest registration) {
-            return Registration.decide(state.withIdsUsed(topics.floor()), parser, registration); // R12
-        }
-        return request instanceof DeleteSchemasRequest deletion
-                ? Deletion.decide(state, deletion)
-                : ConfigChange.decide(state, (AlterSchemaConfigRequest) request);
+        return switch (request) {
+            case RegisterSchemaRequest registration ->
+                Registration.decide(state.withIdsUsed(topics.floor()), parser, registration); // R12
+            case DeleteSchemasRequest deletion -> Deletion.decide(state, deletion);
+            default -> ConfigChange.decide(state, (AlterSchemaConfigRequest) request);
+        };
     }
 
     private void audit(Caller caller, String summary, @Nullable Message response, @Nullable Throwable failure) {

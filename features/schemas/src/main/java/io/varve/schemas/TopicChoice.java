@@ -10,7 +10,6 @@ import io.varve.metadata.NewTopicSpec;
 import io.varve.metadata.command.CommandBody.AlterEntityConfigs;
 import io.varve.metadata.image.CommandResult;
 import io.varve.metadata.image.EntityType;
-import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.SchemaTopic;
 import io.varve.metadata.image.TopicImage;
@@ -32,25 +31,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Decides which topic holds the registry and who writes it (R1). Futures complete when this node's metadata has the change. <i>Thread-safe.</i> */
-public final class TopicChoice {
+/**
+ * Decides which topic holds the registry and who writes it (R1). Futures complete when this node's metadata has the change. <i>Thread-safe.</i>
+ *
+ * @param voters the number of nodes that the cluster will have at least
+ */
+public record TopicChoice(Supplier<MetadataImage> image, Controller controller, int voters, int maxBatchBytes) {
     private static final String DEFAULT_NAME = "_schemas";
 
     /** The CLUSTER entity and key with the id of a topic to own once it is writable, or {@code none} if the source had no registry (R13). */
     private static final String COPIED = "copied-registry";
-
-    private final Supplier<MetadataImage> image;
-    private final Controller controller;
-    private final int voters;
-    private final int maxBatchBytes;
-
-    /** @param voters the number of nodes that the cluster will have at least */
-    public TopicChoice(Supplier<MetadataImage> image, Controller controller, int voters, int maxBatchBytes) {
-        this.image = image;
-        this.controller = controller;
-        this.voters = voters;
-        this.maxBatchBytes = maxBatchBytes;
-    }
 
     /** Refuses to treat a cluster without a registry topic as an empty registry if its records may carry another registry's ids. */
     void requireNoOtherRegistry() {
@@ -234,10 +224,8 @@ public final class TopicChoice {
     private static void check(CommandResult.TopicResult result) {
         result.error()
                 .filter(error -> error.reason() != ErrorReason.ERROR_REASON_TOPIC_ALREADY_EXISTS)
-                .ifPresent(TopicChoice::refuse);
-    }
-
-    private static void refuse(MetadataError error) {
-        throw new BrokerException(BrokerException.errorOf(error, Outcome.OUTCOME_NOT_APPLIED));
+                .ifPresent(error -> {
+                    throw new BrokerException(BrokerException.errorOf(error, Outcome.OUTCOME_NOT_APPLIED));
+                });
     }
 }

@@ -9,7 +9,7 @@ import io.varve.proto.v1.GroupDescription;
 import io.varve.proto.v1.HeartbeatRequest;
 import io.varve.proto.v1.MemberEviction;
 import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.SequencedMap;
 import java.util.regex.Pattern;
 import org.apache.kafka.coordinator.group.GroupMetadataManager;
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupMemberMetadataKey;
@@ -35,7 +35,7 @@ final class Evictions {
     private final Timers timers;
 
     /** The oldest comes first. */
-    private final Map<String, Latest> byGroup = new LinkedHashMap<>();
+    private final SequencedMap<String, Latest> byGroup = new LinkedHashMap<>();
 
     Evictions(KafkaState state, Timers timers) {
         this.state = state;
@@ -92,10 +92,9 @@ final class Evictions {
         Latest before = latest(group);
         eviction.setCount(before == null ? 1 : before.eviction.getCount() + 1);
         MemberEviction added = eviction.build();
-        byGroup.remove(group);
-        byGroup.put(group, new Latest(added, timers.steadyMillis()));
+        byGroup.putLast(group, new Latest(added, timers.steadyMillis()));
         if (byGroup.size() > GROUPS_MAX) {
-            byGroup.remove(byGroup.keySet().iterator().next());
+            byGroup.pollFirstEntry();
         }
         if (added.getCause() != EvictionCause.EVICTION_CAUSE_SESSION_TIMEOUT) { // Kafka's state machine logs those.
             LOG.warn("{}; {}", EvictionText.message(printable(group), added), EvictionText.remedy(added));

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * precede the operation. An existing group may still grow a little when new groups are refused, so that its application can restart. <i>Confined to
  * the coordinator's loop.</i>
  */
-final class GroupAdmission {
+record GroupAdmission(KafkaState state, GroupHeap heap, CoordinatorMemory memory) {
     private static final String REMEDY = "delete unused groups with varve group delete";
 
     /** Kafka's clients get GROUP_MAX_SIZE_REACHED, which they know as a response to joining, and native ones get the error. */
@@ -36,16 +36,6 @@ final class GroupAdmission {
         Error error() {
             return error;
         }
-    }
-
-    private final KafkaState state;
-    private final GroupHeap heap;
-    private final CoordinatorMemory memory;
-
-    GroupAdmission(KafkaState state, GroupHeap heap, CoordinatorMemory memory) {
-        this.state = state;
-        this.heap = heap;
-        this.memory = memory;
     }
 
     private boolean admit(String group, long bytes) {

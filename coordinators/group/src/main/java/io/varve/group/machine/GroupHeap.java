@@ -188,23 +188,21 @@ final class GroupHeap {
     private static long weigh(ApiMessageAndVersion versioned) {
         ApiMessage value = versioned.message();
         long size = size(value, versioned.version());
-        if (value instanceof GroupMetadataValue classic) {
-            return size + (long) classic.members().size() * MEMBER_BYTES;
-        } else if (value instanceof ConsumerGroupMetadataValue || value instanceof ShareGroupMetadataValue) {
-            return MODERN_GROUP_BYTES;
-        } else if (value instanceof ConsumerGroupMemberMetadataValue member) {
-            return size + MEMBER_BYTES + topicBytes(member.subscribedTopicNames());
-        } else if (value instanceof ShareGroupMemberMetadataValue member) {
-            return size + MEMBER_BYTES + topicBytes(member.subscribedTopicNames());
-        } else if (value instanceof ConsumerGroupRegularExpressionValue pattern) {
-            return size + topicBytes(pattern.topics());
-        }
-        boolean listsPartitions = value instanceof ConsumerGroupTargetAssignmentMemberValue
-                || value instanceof ConsumerGroupCurrentMemberAssignmentValue
-                || value instanceof ShareGroupTargetAssignmentMemberValue
-                || value instanceof ShareGroupCurrentMemberAssignmentValue
-                || value instanceof ShareGroupStatePartitionMetadataValue;
-        return listsPartitions ? size * ASSIGNMENT_FACTOR : size;
+        return switch (value) {
+            case GroupMetadataValue classic -> size + (long) classic.members().size() * MEMBER_BYTES;
+            case ConsumerGroupMetadataValue _, ShareGroupMetadataValue _ -> MODERN_GROUP_BYTES;
+            case ConsumerGroupMemberMetadataValue member ->
+                size + MEMBER_BYTES + topicBytes(member.subscribedTopicNames());
+            case ShareGroupMemberMetadataValue member ->
+                size + MEMBER_BYTES + topicBytes(member.subscribedTopicNames());
+            case ConsumerGroupRegularExpressionValue pattern -> size + topicBytes(pattern.topics());
+            case ConsumerGroupTargetAssignmentMemberValue _,
+                    ConsumerGroupCurrentMemberAssignmentValue _,
+                    ShareGroupTargetAssignmentMemberValue _,
+                    ShareGroupCurrentMemberAssignmentValue _,
+                    ShareGroupStatePartitionMetadataValue _ -> size * ASSIGNMENT_FACTOR;
+            default -> size;
+        };
     }
 
     private static int size(ApiMessage message, short version) {

@@ -3,7 +3,6 @@ package io.varve.group.machine;
 
 import io.varve.coordinator.core.Entry;
 import io.varve.record.BatchHeader;
-import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.group.GroupCoordinatorRecordSerde;
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupCurrentMemberAssignmentKey;
@@ -59,16 +58,12 @@ final class KafkaEntry implements Entry {
     /** Returns the group whose assignments this record may change, or null. */
     @Nullable
     String group() {
-        ApiMessage about = record.key();
-        if (about instanceof ConsumerGroupCurrentMemberAssignmentKey assigned) {
-            return assigned.groupId();
-        }
-        if (about instanceof ConsumerGroupTargetAssignmentMemberKey target) {
-            return target.groupId();
-        }
-        if (about instanceof ConsumerGroupTargetAssignmentMetadataKey targets) {
-            return targets.groupId();
-        }
-        return about instanceof ConsumerGroupMetadataKey epoch ? epoch.groupId() : null;
+        return switch (record.key()) {
+            case ConsumerGroupCurrentMemberAssignmentKey assigned -> assigned.groupId();
+            case ConsumerGroupTargetAssignmentMemberKey target -> target.groupId();
+            case ConsumerGroupTargetAssignmentMetadataKey targets -> targets.groupId();
+            case ConsumerGroupMetadataKey epoch -> epoch.groupId();
+            default -> null;
+        };
     }
 }

@@ -23,12 +23,7 @@ import org.jspecify.annotations.Nullable;
  * Frees each revoked partition of a {@code Consume} stream as soon as its member releases it (P73). Kafka's state machine frees them only together,
  * because its consumers revoke them together. <i>Confined to the coordinator's loop.</i>
  */
-final class PartialReleases {
-    private final KafkaState state;
-
-    PartialReleases(KafkaState state) {
-        this.state = state;
-    }
+record PartialReleases(KafkaState state) {
 
     /** Extends the result of a heartbeat. If that result has records of its own, the member's next heartbeat frees the partitions. */
     CoordinatorResult<ConsumerGroupHeartbeatResponseData, CoordinatorRecord> apply(

@@ -12,7 +12,6 @@ import io.varve.record.Sizes;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiFunction;
@@ -221,12 +220,7 @@ public final class ShardCore<M extends StateMachine> {
 
     /** Timers are not part of a snapshot. Without this, a session whose removal was rolled back would have no timeout any more. */
     private void undoTimers() {
-        for (Iterator<OpenWrite> all = writes.descendingIterator(); all.hasNext(); ) {
-            List<Timers.Change> changes = all.next().timers;
-            for (int i = changes.size() - 1; i >= 0; i--) {
-                timers.undo(changes.get(i));
-            }
-        }
+        writes.reversed().forEach(write -> write.timers.reversed().forEach(timers::undo));
     }
 
     /** The outcome of the write in flight is unknown, or the log could not be read. The state is dropped and loaded again. */
@@ -331,17 +325,11 @@ public final class ShardCore<M extends StateMachine> {
             var unused = operation.get();
             return;
         }
-        write(machineIgnored -> operation.get(), new Reply<Done>() {
-            @Override
-            public void answered(Done done) {}
-
-            @Override
-            public void failed(Error error) {
-                if (role == Role.ACTIVE && timer.retryMillis() >= 0 && !timers.isSet(timer.key())) {
-                    timers.set(timer.key(), timer.retryMillis(), timer.retryMillis(), operation);
-                }
+        write(machineIgnored -> operation.get(), Reply.of(done -> {}, error -> {
+            if (role == Role.ACTIVE && timer.retryMillis() >= 0 && !timers.isSet(timer.key())) {
+                timers.set(timer.key(), timer.retryMillis(), timer.retryMillis(), operation);
             }
-        });
+        }));
     }
 
     /** Passes the change to an active machine. A machine that is still loading gets the newest view when it begins. */

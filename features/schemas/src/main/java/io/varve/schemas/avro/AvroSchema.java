@@ -129,11 +129,6 @@ public final class AvroSchema implements ParsedSchema {
     }
 
     @Override
-    public String decode(ByteString payload) {
-        return decode(payload, ignored -> {});
-    }
-
-    @Override
     public String decode(ByteString payload, Consumer<String> warning) {
         return JsonText.write(out -> new AvroDecoder(payload, out).decode(schema, warning));
     }

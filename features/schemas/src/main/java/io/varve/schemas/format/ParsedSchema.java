@@ -48,12 +48,15 @@ public interface ParsedSchema {
         return List.of();
     }
 
-    /** Converts what follows the id in a key or value to JSON on one line. */
-    String decode(ByteString payload);
+    /**
+     * Converts what follows the id in a key or value to JSON on one line.
+     *
+     * @param warning receives a clause that says why the result may differ from what the producer meant
+     */
+    String decode(ByteString payload, Consumer<String> warning);
 
-    /** As {@link #decode(ByteString)}, and reports in a clause why the result may differ from what the producer meant. */
-    default String decode(ByteString payload, Consumer<String> warning) {
-        return decode(payload);
+    default String decode(ByteString payload) {
+        return decode(payload, warning -> {});
     }
 
     /**

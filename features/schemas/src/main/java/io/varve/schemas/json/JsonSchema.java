@@ -10,6 +10,7 @@ import io.varve.schemas.format.ParsedSchema;
 import io.varve.schemas.format.SchemaSource;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A JSON schema. It retains only text: a tree is many times larger, and decoding needs none. */
@@ -87,7 +88,7 @@ public final class JsonSchema implements ParsedSchema {
     }
 
     @Override
-    public String decode(ByteString payload) {
+    public String decode(ByteString payload, Consumer<String> warning) {
         return JsonPayload.compact(payload).toStringUtf8();
     }
 

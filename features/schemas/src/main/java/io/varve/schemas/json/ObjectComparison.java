@@ -10,19 +10,13 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** The part of a {@link Comparison} that judges the keywords about properties. */
-final class ObjectComparison {
+record ObjectComparison(Comparison comparison) {
     private static final String OPEN =
             "is declared in %1$s, but %2$s has an open content model and allows any value there; set \"additionalProperties\": false to add optional properties, which needs the compatibility level NONE once";
     private static final String CLOSED =
             "is allowed by %2$s, but %1$s has a closed content model without it; declare it in both as an optional property";
     private static final String DEFAULTED =
             "is required by %1$s, but not by %2$s, and a value without it is invalid because validation does not apply the default; make it optional";
-
-    private final Comparison comparison;
-
-    ObjectComparison(Comparison comparison) {
-        this.comparison = comparison;
-    }
 
     List<Problem> required(Subschema reader, Written written, Path path) {
         Set<String> present = written.names(Subschema::required);

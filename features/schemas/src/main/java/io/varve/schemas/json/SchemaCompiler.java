@@ -267,14 +267,14 @@ final class SchemaCompiler {
     }
 
     private static int hash(Object value) {
-        if (value instanceof Map<?, ?> map) {
-            return map.entrySet().stream()
-                    .mapToInt(each -> (each.getKey().hashCode() ^ hash(each.getValue())) * 1_000_003)
-                    .sum();
-        }
-        if (value instanceof List<?> list) {
-            return list.stream().mapToInt(SchemaCompiler::hash).sum();
-        }
-        return value instanceof Subschema schema ? schema.fingerprint : value.hashCode();
+        return switch (value) {
+            case Map<?, ?> map ->
+                map.entrySet().stream()
+                        .mapToInt(each -> (each.getKey().hashCode() ^ hash(each.getValue())) * 1_000_003)
+                        .sum();
+            case List<?> list -> list.stream().mapToInt(SchemaCompiler::hash).sum();
+            case Subschema schema -> schema.fingerprint;
+            default -> value.hashCode();
+        };
     }
 }

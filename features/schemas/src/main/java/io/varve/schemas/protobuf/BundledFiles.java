@@ -52,22 +52,17 @@ final class BundledFiles {
     private BundledFiles() {}
 
     static @Nullable String text(String name) {
-        if (name.equals("confluent/meta.proto")) {
-            return META;
-        }
-        // Confluent's JavaScript client has compiled the file under the second name.
-        if (name.equals("confluent/type/decimal.proto") || name.equals("confluent/types/decimal.proto")) {
-            return DECIMAL;
-        }
-        if (name.equals("google/protobuf/cpp_features.proto")) {
-            return FEATURES.formatted("Cpp", "cpp", 1000, CPP);
-        }
-        if (name.equals("google/protobuf/go_features.proto")) {
-            return FEATURES.formatted("Go", "go", 1002, GO);
-        }
-        if (!GOOGLE.matcher(name).matches()) {
-            return null;
-        }
+        return switch (name) {
+            case "confluent/meta.proto" -> META;
+            // Confluent's JavaScript client has compiled the file under the second name.
+            case "confluent/type/decimal.proto", "confluent/types/decimal.proto" -> DECIMAL;
+            case "google/protobuf/cpp_features.proto" -> FEATURES.formatted("Cpp", "cpp", 1000, CPP);
+            case "google/protobuf/go_features.proto" -> FEATURES.formatted("Go", "go", 1002, GO);
+            default -> GOOGLE.matcher(name).matches() ? resource(name) : null;
+        };
+    }
+
+    private static @Nullable String resource(String name) {
         try (InputStream in = BundledFiles.class.getResourceAsStream("/" + name)) {
             return in == null ? null : new String(in.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {

@@ -12,16 +12,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** Parses options. It sets the standard ones and features, since some determine the encoding, and leaves all others to {@link Options} as text. */
-final class OptionParser {
-    private final Tokens in;
-    private final boolean strict;
-    private final BooleanSupplier hasEdition;
-
-    OptionParser(Tokens in, boolean strict, BooleanSupplier hasEdition) {
-        this.in = in;
-        this.strict = strict;
-        this.hasEdition = hasEdition;
-    }
+record OptionParser(Tokens in, boolean strict, BooleanSupplier hasEdition) {
 
     void bracketed(Runnable item) {
         if (!in.accept("[")) {

@@ -97,11 +97,6 @@ public final class ProtobufSchema implements ParsedSchema {
     }
 
     @Override
-    public String decode(ByteString payload) {
-        return decode(payload, warning -> {});
-    }
-
-    @Override
     public String decode(ByteString payload, Consumer<String> warning) {
         checkSize("the record", payload.size(), SchemaLimits.VALUE_BYTES);
         return RecordReading.decode(linker, payload.toByteArray(), warning);
