@@ -11,6 +11,8 @@ import java.util.List;
  * <p>The constructor throws {@link IllegalArgumentException} if the offset is negative, or the records are none or are
  * for different topics.
  *
+ * @param <K> the type of the keys
+ * @param <V> the type of the values
  * @param expectedOffset the offset that the first record must get; transaction markers take offsets too
  * @param records the records, which form one batch. Their partition numbers or keys must lead to the same partition,
  *     and a record with neither follows the others

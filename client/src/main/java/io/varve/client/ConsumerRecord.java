@@ -7,6 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A record that a consumer has read. It is immutable if its key and value are.
  *
+ * @param <K> the type of the key
+ * @param <V> the type of the value
  * @param timestampMs the record's timestamp in milliseconds since the Unix epoch
  * @param leaderEpoch the epoch of the leader that appended the record
  * @param key the key, or null if the record has none

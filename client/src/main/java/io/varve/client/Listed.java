@@ -7,6 +7,7 @@ import java.util.List;
  * A list that may be incomplete because a node could not be reached or a requested name does not exist.
  * <i>Immutable.</i>
  *
+ * @param <T> the type of the items
  * @param found the items that were found
  * @param errors one error for each missing part; empty if the list is complete
  */

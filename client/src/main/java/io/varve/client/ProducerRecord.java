@@ -11,6 +11,8 @@ import org.jspecify.annotations.Nullable;
  * A record to send. It is immutable if its key and value are. The constructor throws {@link IllegalArgumentException}
  * if the topic name is empty, or the partition or timestamp is negative.
  *
+ * @param <K> the type of the key
+ * @param <V> the type of the value
  * @param topic the topic name
  * @param partition the target partition, or null to let the producer choose: by the murmur2 hash of the key, as Kafka
  *     does, or any partition if there is no key

@@ -52,6 +52,8 @@ public final class MockQueueConsumer<K, V> implements QueueConsumer<K, V> {
     /**
      * A record that was rejected or has reached the delivery limit.
      *
+     * @param <K> the type of the key
+     * @param <V> the type of the value
      * @param reason the reason of the last failure; may be empty
      */
     public record DeadLetter<K, V>(ConsumerRecord<K, V> record, int deliveryCount, String reason) {}
