@@ -279,19 +279,16 @@ public final class MockConsumer<K, V> implements Consumer<K, V> {
     @Override
     public synchronized void seek(TopicPartition partition, Start start) {
         requireAssigned(partition);
-        if (start instanceof Start.Offset given) {
-            positions.put(partition, given.offset());
-        } else if (start instanceof Start.At at) {
-            positions.put(
-                    partition,
-                    firstAt(partition, at.time())
-                            .map(OffsetAndTimestamp::offset)
-                            .orElse(end(partition)));
-        } else if (start instanceof Start.None) {
-            throw new IllegalArgumentException("partition " + partition + ": Start.NONE is not a position");
-        } else {
-            positions.put(partition, start instanceof Start.Earliest ? beginning(partition) : end(partition));
-        }
+        long offset = switch (start) {
+            case Start.Earliest _ -> beginning(partition);
+            case Start.Latest _ -> end(partition);
+            case Start.Offset given -> given.offset();
+            case Start.At at ->
+                firstAt(partition, at.time()).map(OffsetAndTimestamp::offset).orElse(end(partition));
+            case Start.None _ ->
+                throw new IllegalArgumentException("partition " + partition + ": Start.NONE is not a position");
+        };
+        positions.put(partition, offset);
     }
 
     @Override

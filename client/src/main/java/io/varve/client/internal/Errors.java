@@ -46,7 +46,7 @@ public final class Errors {
         if (failure instanceof VarveException known) {
             return known.details();
         }
-        if (InternalErrors.linkage(failure) != null) {
+        if (CallFailure.find(failure, LinkageError.class) != null) {
             return InternalErrors.of(failure, what, Outcome.INDETERMINATE);
         }
         Optional<Error> sent = ErrorReasons.fromThrowable(failure);

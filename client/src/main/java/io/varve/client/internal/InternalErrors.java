@@ -4,8 +4,8 @@ package io.varve.client.internal;
 import io.varve.client.ErrorCode;
 import io.varve.client.ErrorDetails;
 import io.varve.client.Outcome;
+import io.varve.transport.CallFailure;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /** Describes failures of the client or its libraries. It uses neither gRPC nor protobuf, which may be the cause. <i>Thread-safe.</i> */
 public final class InternalErrors {
@@ -16,7 +16,7 @@ public final class InternalErrors {
      * @param outcome whether the operation may have been applied
      */
     public static ErrorDetails of(Throwable cause, String what, Outcome outcome) {
-        LinkageError linkage = linkage(cause);
+        Throwable linkage = CallFailure.find(cause, LinkageError.class);
         Throwable root = linkage == null ? cause : linkage;
         return new ErrorDetails(
                 ErrorCode.INTERNAL,
@@ -30,16 +30,5 @@ public final class InternalErrors {
                 outcome,
                 Map.of(),
                 root);
-    }
-
-    /** Returns the first LinkageError among the causes, or null if there is none. A retry would fail in the same way. */
-    public static @Nullable LinkageError linkage(@Nullable Throwable failure) {
-        int depth = 0;
-        for (Throwable t = failure; t != null && depth < 16; t = t.getCause(), depth++) {
-            if (t instanceof LinkageError found) {
-                return found;
-            }
-        }
-        return null;
     }
 }

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.SequencedSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
@@ -36,14 +36,11 @@ final class NodeChoice {
     /** Returns all addresses in order of preference. The list is never empty. */
     List<NodeAddress> inOrder() {
         // Until metadata arrives, the bootstrap addresses keep their configured order.
-        Set<NodeAddress> all = new LinkedHashSet<>(onlyBootstrap ? List.of() : routes.addresses(rotation));
+        SequencedSet<NodeAddress> all = new LinkedHashSet<>(onlyBootstrap ? List.of() : routes.addresses(rotation));
         all.addAll(bootstrap);
         NodeAddress alive = preferred;
-        if (alive != null && !routes.isFenced(routes.nodeAt(alive)) && all.remove(alive)) {
-            Set<NodeAddress> others = all;
-            all = new LinkedHashSet<>();
-            all.add(alive);
-            all.addAll(others);
+        if (alive != null && !routes.isFenced(routes.nodeAt(alive)) && all.contains(alive)) {
+            all.addFirst(alive);
         }
         long now = System.nanoTime();
         List<NodeAddress> good = new ArrayList<>();

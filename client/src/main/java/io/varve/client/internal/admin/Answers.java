@@ -47,12 +47,17 @@ final class Answers {
     /** Returns the only item of a batch response, or throws its error. */
     static <T> T single(List<T> items, Function<T, Optional<VarveException>> error) {
         T item = items.get(0);
-        error.apply(item).ifPresent(Answers::raise);
+        error.apply(item).ifPresent(failure -> {
+            throw failure;
+        });
         return item;
     }
 
-    static void raise(VarveException error) {
-        throw error;
+    /** Throws the error of a result, if it has one. */
+    static void throwIf(boolean present, Error error) {
+        if (present) {
+            throw Exceptions.of(Errors.of(error));
+        }
     }
 
     static CreateTopicResult created(io.varve.proto.v1.CreateTopicResult result) {

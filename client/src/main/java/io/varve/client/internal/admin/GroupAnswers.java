@@ -12,8 +12,6 @@ import io.varve.client.Listed;
 import io.varve.client.OffsetAndMetadata;
 import io.varve.client.OffsetResetResult;
 import io.varve.client.TopicPartition;
-import io.varve.client.internal.Errors;
-import io.varve.client.internal.Exceptions;
 import io.varve.proto.v1.CommittedOffset;
 import io.varve.proto.v1.DescribeGroupsResponse;
 import io.varve.proto.v1.FetchOffsetsResponse;
@@ -93,9 +91,7 @@ final class GroupAnswers {
     static Map<TopicPartition, OffsetAndMetadata> offsets(FetchOffsetsResponse answer) {
         Map<TopicPartition, OffsetAndMetadata> offsets = new LinkedHashMap<>();
         for (CommittedOffset at : answer.getOffsetsList()) {
-            if (at.hasError()) {
-                throw Exceptions.of(Errors.of(at.getError()));
-            }
+            Answers.throwIf(at.hasError(), at.getError());
             if (at.getOffset() >= 0) {
                 offsets.put(
                         TopicPartition.of(at.getTopic(), at.getPartition()),

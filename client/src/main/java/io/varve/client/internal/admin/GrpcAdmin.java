@@ -40,7 +40,6 @@ import io.varve.proto.v1.CreateTopicsRequest;
 import io.varve.proto.v1.DeleteRecordsRequest;
 import io.varve.proto.v1.DeleteTopicsRequest;
 import io.varve.proto.v1.DescribeTopicsRequest;
-import io.varve.proto.v1.GetServerInfoRequest;
 import io.varve.proto.v1.ListTopicsRequest;
 import java.util.Collection;
 import java.util.List;
@@ -64,27 +63,27 @@ public final class GrpcAdmin implements Admin, AdminMessages.Provider {
 
     @Override
     public AdminCluster cluster() {
-        return new GrpcCluster(context);
+        return new GrpcCluster(messages);
     }
 
     @Override
     public AdminConfigs configs() {
-        return new GrpcConfigs(context);
+        return new GrpcConfigs(messages);
     }
 
     @Override
     public AdminGroups groups() {
-        return new GrpcGroups(context);
+        return new GrpcGroups(messages);
     }
 
     @Override
     public AdminPlacement placement() {
-        return new GrpcPlacement(context);
+        return new GrpcPlacement(messages);
     }
 
     @Override
     public AdminTransactions transactions() {
-        return new GrpcTransactions(context);
+        return new GrpcTransactions(messages);
     }
 
     @Override
@@ -94,17 +93,17 @@ public final class GrpcAdmin implements Admin, AdminMessages.Provider {
 
     @Override
     public AdminMirrors mirrors() {
-        return new GrpcMirrors(context);
+        return new GrpcMirrors(messages);
     }
 
     @Override
     public AdminBackups backups() {
-        return new GrpcBackups(context);
+        return new GrpcBackups(messages);
     }
 
     @Override
     public AdminQueues queues() {
-        return new GrpcQueues(context);
+        return new GrpcQueues(messages);
     }
 
     @Override
@@ -115,12 +114,12 @@ public final class GrpcAdmin implements Admin, AdminMessages.Provider {
 
     @Override
     public CompletableFuture<List<CreateTopicResult>> createTopics(List<NewTopic> topics) {
-        return context.toUser(create(topics, false));
+        return create(topics, false);
     }
 
     @Override
     public CompletableFuture<List<CreateTopicResult>> validateTopics(List<NewTopic> topics) {
-        return context.toUser(create(topics, true));
+        return create(topics, true);
     }
 
     @Override
@@ -139,14 +138,14 @@ public final class GrpcAdmin implements Admin, AdminMessages.Provider {
         return messages.call(getCreatePartitionsMethod(), request.build(), answer -> {
             CreatePartitionsResult result = Answers.sized(answer.getResultsList(), 1, "CreatePartitions")
                     .get(0);
-            Answers.error(result.hasError(), result.getError()).ifPresent(Answers::raise);
+            Answers.throwIf(result.hasError(), result.getError());
             return null;
         });
     }
 
     @Override
     public CompletableFuture<Void> deleteTopic(String name) {
-        return context.toUser(delete(List.of(name)), results -> {
+        return context.toUser(deleteTopics(List.of(name)), results -> {
             Answers.single(results, DeleteTopicResult::error);
             return null;
         });
@@ -154,7 +153,14 @@ public final class GrpcAdmin implements Admin, AdminMessages.Provider {
 
     @Override
     public CompletableFuture<List<DeleteTopicResult>> deleteTopics(List<String> names) {
-        return context.toUser(delete(names));
+        DeleteTopicsRequest request =
+                DeleteTopicsRequest.newBuilder().addAllNames(names).build();
+        return messages.call(
+                getDeleteTopicsMethod(),
+                request,
+                answer -> Answers.sized(answer.getResultsList(), names.size(), "DeleteTopics").stream()
+                        .map(Answers::deleted)
+                        .toList());
     }
 
     @Override
@@ -196,12 +202,19 @@ public final class GrpcAdmin implements Admin, AdminMessages.Provider {
 
     @Override
     public CompletableFuture<TopicDescription> describeTopic(String name) {
-        return context.toUser(describe(List.of(name)), topics -> Answers.single(topics, TopicDescription::error));
+        return context.toUser(describeTopics(List.of(name)), topics -> Answers.single(topics, TopicDescription::error));
     }
 
     @Override
     public CompletableFuture<List<TopicDescription>> describeTopics(Collection<String> names) {
-        return context.toUser(describe(names));
+        DescribeTopicsRequest request =
+                DescribeTopicsRequest.newBuilder().addAllNames(names).build();
+        return messages.call(
+                getDescribeTopicsMethod(),
+                request,
+                answer -> Answers.sized(answer.getTopicsList(), names.size(), "DescribeTopics").stream()
+                        .map(Answers::description)
+                        .toList());
     }
 
     @Override
@@ -211,7 +224,7 @@ public final class GrpcAdmin implements Admin, AdminMessages.Provider {
 
     @Override
     public CompletableFuture<ServerInfo> serverInfo() {
-        return messages.call(getGetServerInfoMethod(), GetServerInfoRequest.getDefaultInstance(), Answers::serverInfo);
+        return messages.query(getGetServerInfoMethod(), Answers::serverInfo);
     }
 
     @Override
@@ -237,27 +250,11 @@ public final class GrpcAdmin implements Admin, AdminMessages.Provider {
                     .putAllConfigs(topic.configs());
             topic.assignments().forEach(replicas -> item.addAssignmentsBuilder().addAllReplicas(replicas));
         }
-        return messages.send(getCreateTopicsMethod(), request.build())
-                .thenApply(answer -> Answers.sized(answer.getResultsList(), topics.size(), "CreateTopics").stream()
+        return messages.call(
+                getCreateTopicsMethod(),
+                request.build(),
+                answer -> Answers.sized(answer.getResultsList(), topics.size(), "CreateTopics").stream()
                         .map(Answers::created)
-                        .toList());
-    }
-
-    private CompletableFuture<List<DeleteTopicResult>> delete(List<String> names) {
-        DeleteTopicsRequest request =
-                DeleteTopicsRequest.newBuilder().addAllNames(names).build();
-        return messages.send(getDeleteTopicsMethod(), request)
-                .thenApply(answer -> Answers.sized(answer.getResultsList(), names.size(), "DeleteTopics").stream()
-                        .map(Answers::deleted)
-                        .toList());
-    }
-
-    private CompletableFuture<List<TopicDescription>> describe(Collection<String> names) {
-        DescribeTopicsRequest request =
-                DescribeTopicsRequest.newBuilder().addAllNames(names).build();
-        return messages.send(getDescribeTopicsMethod(), request)
-                .thenApply(answer -> Answers.sized(answer.getTopicsList(), names.size(), "DescribeTopics").stream()
-                        .map(Answers::description)
                         .toList());
     }
 }

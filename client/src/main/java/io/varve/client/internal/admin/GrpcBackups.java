@@ -5,12 +5,8 @@ import static io.varve.proto.v1.RemoteServiceGrpc.getListRemotePrefixesMethod;
 import static io.varve.proto.v1.RemoteServiceGrpc.getRestoreTopicsMethod;
 
 import io.varve.client.AdminBackups;
-import io.varve.client.internal.ClientContext;
-import io.varve.client.internal.Errors;
-import io.varve.client.internal.Exceptions;
 import io.varve.client.internal.messages.AdminMessages;
 import io.varve.client.internal.messages.RemotePolling;
-import io.varve.proto.v1.ListRemotePrefixesRequest;
 import io.varve.proto.v1.PurgeRemotePrefixRequest;
 import io.varve.proto.v1.RestoreProgress;
 import io.varve.proto.v1.RestoreTopicsRequest;
@@ -26,20 +22,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /** {@link AdminBackups} over the remote service. <i>Thread-safe.</i> */
-final class GrpcBackups implements AdminBackups {
-    private final ClientContext context;
-    private final AdminMessages messages;
-
-    GrpcBackups(ClientContext context) {
-        this.context = context;
-        this.messages = new AdminMessages(context);
-    }
+record GrpcBackups(AdminMessages messages) implements AdminBackups {
 
     @Override
     public CompletableFuture<List<Prefix>> list() {
-        return messages.call(
+        return messages.query(
                 getListRemotePrefixesMethod(),
-                ListRemotePrefixesRequest.getDefaultInstance(),
                 answer -> answer.getPrefixesList().stream()
                         .map(one -> new Prefix(
                                 one.getId(),
@@ -59,17 +47,15 @@ final class GrpcBackups implements AdminBackups {
 
     @Override
     public CompletableFuture<Restored> restore(Restore restore) {
-        return context.toUser(messages.call(getRestoreTopicsMethod(), request(restore, true))
-                .thenCompose(plan -> RemotePolling.awaitRestores(messages, plan, progress -> {})
-                        .thenApply(results -> restored(plan, results))));
+        var started = messages.call(getRestoreTopicsMethod(), request(restore, true));
+        var ended = started.thenCompose(plan -> RemotePolling.awaitRestores(messages, plan, progress -> {}));
+        return messages.toUser(ended, results -> restored(started.join(), results));
     }
 
     private static Restored restored(RestoreTopicsResponse plan, List<RestoreProgress> results) {
         Map<String, String> skipped = new TreeMap<>();
         for (RestoreProgress topic : results) {
-            if (topic.hasError()) {
-                throw Exceptions.of(Errors.of(topic.getError()));
-            }
+            Answers.throwIf(topic.hasError(), topic.getError());
             topic.getSkippedGroupsList().forEach(group -> skipped.putIfAbsent(group.getGroup(), group.getReason()));
         }
         return new Restored(plan(plan), Collections.unmodifiableMap(skipped));
@@ -78,7 +64,7 @@ final class GrpcBackups implements AdminBackups {
     @Override
     public CompletableFuture<Void> purge(String id) {
         var request = PurgeRemotePrefixRequest.newBuilder().setId(id);
-        return context.toUser(RemotePolling.purge(messages, request.build(), progress -> {}), answer -> null);
+        return messages.toUser(RemotePolling.purge(messages, request.build(), progress -> {}), answer -> null);
     }
 
     private static RestoreTopicsRequest request(Restore restore, boolean execute) {

@@ -27,55 +27,42 @@ import io.varve.client.QuorumDescription;
 import io.varve.client.RecoveryPlan;
 import io.varve.client.ReplicationDescription;
 import io.varve.client.TopicPartition;
-import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.messages.AdminMessages;
 import io.varve.client.internal.messages.Pages;
 import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.AcknowledgeDataLossRequest;
 import io.varve.proto.v1.ChangeVotersRequest;
-import io.varve.proto.v1.DescribeClusterRequest;
-import io.varve.proto.v1.DescribeQuorumRequest;
 import io.varve.proto.v1.ElectLeadersRequest;
 import io.varve.proto.v1.ElectionType;
 import io.varve.proto.v1.ExplainRequest;
-import io.varve.proto.v1.ListDataLossRequest;
-import io.varve.proto.v1.ListNodesRequest;
 import io.varve.proto.v1.ListPartitionsRequest;
 import io.varve.proto.v1.PartitionFilter;
-import io.varve.proto.v1.RaiseFeatureLevelRequest;
 import io.varve.proto.v1.RaiseFeatureLevelResponse;
 import io.varve.proto.v1.RecoverPartitionsRequest;
+import io.varve.proto.v1.RecoveryResult;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /** {@link AdminCluster} over the cluster service. <i>Thread-safe.</i> */
-final class GrpcCluster implements AdminCluster {
-    private final ClientContext context;
-    private final AdminMessages messages;
-
-    GrpcCluster(ClientContext context) {
-        this.context = context;
-        this.messages = new AdminMessages(context);
-    }
+record GrpcCluster(AdminMessages messages) implements AdminCluster {
 
     @Override
     public CompletableFuture<ClusterHealth> describeHealth() {
-        return messages.call(
-                getDescribeClusterMethod(), DescribeClusterRequest.getDefaultInstance(), ClusterAnswers::health);
+        return messages.query(getDescribeClusterMethod(), ClusterAnswers::health);
     }
 
     @Override
     public CompletableFuture<QuorumDescription> describeMetadataQuorum() {
-        return messages.call(
-                getDescribeQuorumMethod(), DescribeQuorumRequest.getDefaultInstance(), ClusterAnswers::quorum);
+        return messages.query(getDescribeQuorumMethod(), ClusterAnswers::quorum);
     }
 
     @Override
     public CompletableFuture<List<NodeDescription>> describeNodes() {
-        return messages.call(getListNodesMethod(), ListNodesRequest.getDefaultInstance(), ClusterAnswers::nodes);
+        return messages.query(getListNodesMethod(), ClusterAnswers::nodes);
     }
 
     @Override
@@ -89,7 +76,7 @@ final class GrpcCluster implements AdminCluster {
                 .setNodeId(query.replica())
                 .setIncludeInternal(query.includeInternal())
                 .build();
-        return context.toUser(Pages.partitions(messages, request), ClusterAnswers::partitions);
+        return messages.toUser(Pages.partitions(messages, request), ClusterAnswers::partitions);
     }
 
     @Override
@@ -143,16 +130,16 @@ final class GrpcCluster implements AdminCluster {
     @Override
     public CompletableFuture<Void> recoverPartition(RecoveryPlan plan, int nodeId) {
         var request = RecoverPartitionsRequest.newBuilder().addPartitions(RecoveryAnswers.request(plan, nodeId));
-        return context.toUser(messages.send(getRecoverPartitionsMethod(), request.build())
-                .thenAccept(answer -> RecoveryAnswers.requireElected(answer.getResults(0))));
+        return messages.call(getRecoverPartitionsMethod(), request.build(), answer -> {
+            RecoveryResult result = answer.getResults(0);
+            Answers.throwIf(result.hasError(), result.getError());
+            return null;
+        });
     }
 
     @Override
     public CompletableFuture<List<DataLossNotice>> listDataLoss() {
-        return messages.call(
-                getListDataLossMethod(),
-                ListDataLossRequest.getDefaultInstance(),
-                answer -> RecoveryAnswers.notices(answer.getNoticesList()));
+        return messages.query(getListDataLossMethod(), answer -> RecoveryAnswers.notices(answer.getNoticesList()));
     }
 
     @Override
@@ -195,10 +182,7 @@ final class GrpcCluster implements AdminCluster {
 
     @Override
     public CompletableFuture<Integer> raiseFeatureLevel() {
-        return messages.call(
-                getRaiseFeatureLevelMethod(),
-                RaiseFeatureLevelRequest.getDefaultInstance(),
-                RaiseFeatureLevelResponse::getLevel);
+        return messages.query(getRaiseFeatureLevelMethod(), RaiseFeatureLevelResponse::getLevel);
     }
 
     @Override
@@ -222,12 +206,13 @@ final class GrpcCluster implements AdminCluster {
     }
 
     private CompletableFuture<Void> changeVoters(ChangeVotersRequest request, Consumer<String> waitsFor) {
-        return context.toUser(messages.call(getChangeVotersMethod(), request).thenCompose(answer -> {
+        var last = messages.repeat(getChangeVotersMethod(), request, answer -> {
             if (answer.getDone()) {
-                return CompletableFuture.<Void>completedFuture(null);
+                return Optional.empty();
             }
             waitsFor.accept(answer.getMessage());
-            return changeVoters(request.toBuilder().setAgain(true).build(), waitsFor);
-        }));
+            return Optional.of(request.toBuilder().setAgain(true).build());
+        });
+        return messages.toUser(last, done -> null);
     }
 }

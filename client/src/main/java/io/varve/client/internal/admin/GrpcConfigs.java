@@ -14,31 +14,21 @@ import io.varve.client.ConfigValue;
 import io.varve.client.TopicConfigChange;
 import io.varve.client.TopicConfigResult;
 import io.varve.client.TopicConfigs;
-import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.messages.AdminMessages;
 import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.AlterClusterConfigsRequest;
 import io.varve.proto.v1.AlterTopicConfigsRequest;
-import io.varve.proto.v1.DescribeClusterConfigsRequest;
-import io.varve.proto.v1.ListConfigKeysRequest;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /** {@link AdminConfigs} over the config service. <i>Thread-safe.</i> */
-final class GrpcConfigs implements AdminConfigs {
-    private final ClientContext context;
-    private final AdminMessages messages;
-
-    GrpcConfigs(ClientContext context) {
-        this.context = context;
-        this.messages = new AdminMessages(context);
-    }
+record GrpcConfigs(AdminMessages messages) implements AdminConfigs {
 
     @Override
     public CompletableFuture<TopicConfigs> describeTopicConfigs(String topic) {
-        return context.toUser(
+        return messages.toUser(
                 describeTopicConfigs(List.of(topic)), topics -> Answers.single(topics, TopicConfigs::error));
     }
 
@@ -52,7 +42,7 @@ final class GrpcConfigs implements AdminConfigs {
 
     @Override
     public CompletableFuture<TopicConfigResult> alterTopicConfigs(TopicConfigChange change) {
-        return context.toUser(
+        return messages.toUser(
                 alterTopicConfigs(List.of(change)), results -> Answers.single(results, TopicConfigResult::error));
     }
 
@@ -79,10 +69,8 @@ final class GrpcConfigs implements AdminConfigs {
 
     @Override
     public CompletableFuture<Map<String, ConfigValue>> describeClusterConfigs() {
-        return messages.call(
-                getDescribeClusterConfigsMethod(),
-                DescribeClusterConfigsRequest.getDefaultInstance(),
-                answer -> ConfigAnswers.values(answer.getConfigsList()));
+        return messages.query(
+                getDescribeClusterConfigsMethod(), answer -> ConfigAnswers.values(answer.getConfigsList()));
     }
 
     @Override
@@ -116,17 +104,11 @@ final class GrpcConfigs implements AdminConfigs {
 
     @Override
     public CompletableFuture<List<ConfigKey>> listTopicConfigKeys() {
-        return messages.call(
-                getListConfigKeysMethod(),
-                ListConfigKeysRequest.getDefaultInstance(),
-                answer -> ConfigAnswers.keys(answer.getTopicKeysList()));
+        return messages.query(getListConfigKeysMethod(), answer -> ConfigAnswers.keys(answer.getTopicKeysList()));
     }
 
     @Override
     public CompletableFuture<List<ConfigKey>> listNodeConfigKeys() {
-        return messages.call(
-                getListConfigKeysMethod(),
-                ListConfigKeysRequest.getDefaultInstance(),
-                answer -> ConfigAnswers.keys(answer.getNodeKeysList()));
+        return messages.query(getListConfigKeysMethod(), answer -> ConfigAnswers.keys(answer.getNodeKeysList()));
     }
 }

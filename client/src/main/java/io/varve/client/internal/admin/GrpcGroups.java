@@ -20,7 +20,6 @@ import io.varve.client.OffsetAndMetadata;
 import io.varve.client.OffsetResetResult;
 import io.varve.client.Start;
 import io.varve.client.TopicPartition;
-import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.messages.AdminMessages;
 import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.CommitOffsetsRequest;
@@ -37,14 +36,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /** {@link AdminGroups} over the group service. <i>Thread-safe.</i> */
-final class GrpcGroups implements AdminGroups {
-    private final ClientContext context;
-    private final AdminMessages messages;
-
-    GrpcGroups(ClientContext context) {
-        this.context = context;
-        this.messages = new AdminMessages(context);
-    }
+record GrpcGroups(AdminMessages messages) implements AdminGroups {
 
     @Override
     public CompletableFuture<Listed<GroupListing>> list() {
@@ -66,7 +58,7 @@ final class GrpcGroups implements AdminGroups {
 
     @Override
     public CompletableFuture<GroupDescription> describe(String group) {
-        return context.toUser(describe(List.of(group)), groups -> Answers.single(groups, GroupDescription::error));
+        return messages.toUser(describe(List.of(group)), groups -> Answers.single(groups, GroupDescription::error));
     }
 
     @Override
@@ -130,16 +122,13 @@ final class GrpcGroups implements AdminGroups {
     static OffsetReset reset(TopicPartition partition, Start start) {
         OffsetReset.Builder reset =
                 OffsetReset.newBuilder().setTopic(partition.topic()).setPartition(partition.partition());
-        if (start instanceof Start.Earliest) {
-            reset.setBeginning(true);
-        } else if (start instanceof Start.Latest) {
-            reset.setEnd(true);
-        } else if (start instanceof Start.Offset offset) {
-            reset.setOffset(offset.offset());
-        } else if (start instanceof Start.At at) {
-            reset.setTimestampMs(at.time().toEpochMilli());
-        } else {
-            throw new IllegalArgumentException("partition " + partition + ": Start.NONE is not a position");
+        switch (start) {
+            case Start.Earliest _ -> reset.setBeginning(true);
+            case Start.Latest _ -> reset.setEnd(true);
+            case Start.Offset(long offset) -> reset.setOffset(offset);
+            case Start.At at -> reset.setTimestampMs(at.time().toEpochMilli());
+            case Start.None _ ->
+                throw new IllegalArgumentException("partition " + partition + ": Start.NONE is not a position");
         }
         return reset.build();
     }
@@ -159,7 +148,7 @@ final class GrpcGroups implements AdminGroups {
 
     @Override
     public CompletableFuture<Void> delete(String group) {
-        return context.toUser(delete(List.of(group)), results -> {
+        return messages.toUser(delete(List.of(group)), results -> {
             Answers.single(results, ItemResult::error);
             return null;
         });

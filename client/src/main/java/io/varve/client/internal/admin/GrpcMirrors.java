@@ -16,7 +16,6 @@ import io.varve.client.ErrorCode;
 import io.varve.client.MirrorFinding;
 import io.varve.client.MirrorLink;
 import io.varve.client.MirrorSettings;
-import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.Errors;
 import io.varve.client.internal.Exceptions;
 import io.varve.client.internal.messages.AdminMessages;
@@ -41,14 +40,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /** {@link AdminMirrors} over the mirror service. <i>Thread-safe.</i> */
-final class GrpcMirrors implements AdminMirrors {
-    private final ClientContext context;
-    private final AdminMessages messages;
-
-    GrpcMirrors(ClientContext context) {
-        this.context = context;
-        this.messages = new AdminMessages(context);
-    }
+record GrpcMirrors(AdminMessages messages) implements AdminMirrors {
 
     @Override
     public CompletableFuture<Report> check(String link, MirrorSettings settings) {
@@ -120,7 +112,7 @@ final class GrpcMirrors implements AdminMirrors {
                 .setName(link)
                 .addAllTopics(topics)
                 .setFull(full);
-        return context.toUser(
+        return messages.toUser(
                 MirrorVerification.run(messages, request.build(), progress -> {}),
                 answer -> new Report(findings(answer.getDifferencesList()), findings(answer.getWarningsList())));
     }

@@ -14,11 +14,9 @@ import io.varve.client.PlacementGoal;
 import io.varve.client.Reassignment;
 import io.varve.client.ReassignmentPlan;
 import io.varve.client.TopicPartition;
-import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.messages.AdminMessages;
 import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.AlterReassignmentsRequest;
-import io.varve.proto.v1.ListReassignmentsRequest;
 import io.varve.proto.v1.PlanReassignmentsRequest;
 import io.varve.proto.v1.PlanReassignmentsResponse;
 import io.varve.proto.v1.ReassignmentListing;
@@ -30,12 +28,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /** {@link AdminPlacement} over the placement service. <i>Thread-safe.</i> */
-final class GrpcPlacement implements AdminPlacement {
-    private final AdminMessages messages;
-
-    GrpcPlacement(ClientContext context) {
-        this.messages = new AdminMessages(context);
-    }
+record GrpcPlacement(AdminMessages messages) implements AdminPlacement {
 
     @Override
     public CompletableFuture<List<ItemResult<TopicPartition>>> move(
@@ -84,9 +77,8 @@ final class GrpcPlacement implements AdminPlacement {
 
     @Override
     public CompletableFuture<List<Reassignment>> list() {
-        return messages.call(
+        return messages.query(
                 getListReassignmentsMethod(),
-                ListReassignmentsRequest.getDefaultInstance(),
                 answer -> answer.getReassignmentsList().stream()
                         .map(GrpcPlacement::reassignment)
                         .toList());

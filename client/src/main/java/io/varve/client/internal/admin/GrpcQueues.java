@@ -21,18 +21,18 @@ import io.varve.client.Redrive;
 import io.varve.client.RedriveResult;
 import io.varve.client.Start;
 import io.varve.client.TopicPartition;
-import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.v1.AlterQueueRequest;
 import io.varve.proto.v1.CreateQueueRequest;
 import io.varve.proto.v1.DeleteQueuesRequest;
 import io.varve.proto.v1.DescribeQueuesRequest;
-import io.varve.proto.v1.ListQueuesRequest;
 import io.varve.proto.v1.QueueCounts;
 import io.varve.proto.v1.QueuePartitionDescription;
 import io.varve.proto.v1.QueueStall;
 import io.varve.proto.v1.RedriveRequest;
+import io.varve.proto.v1.RedriveResponse;
 import io.varve.proto.v1.ResetQueueRequest;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -40,14 +40,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** {@link AdminQueues} over the queue service. <i>Thread-safe.</i> */
-final class GrpcQueues implements AdminQueues {
-    private final ClientContext context;
-    private final AdminMessages messages;
-
-    GrpcQueues(ClientContext context) {
-        this.context = context;
-        this.messages = new AdminMessages(context);
-    }
+record GrpcQueues(AdminMessages messages) implements AdminQueues {
 
     @Override
     public CompletableFuture<List<ConfigEntry>> create(NewQueue queue) {
@@ -72,9 +65,8 @@ final class GrpcQueues implements AdminQueues {
 
     @Override
     public CompletableFuture<Listed<QueueListing>> list() {
-        return messages.call(
+        return messages.query(
                 getListQueuesMethod(),
-                ListQueuesRequest.getDefaultInstance(),
                 answer -> new Listed<>(
                         answer.getQueuesList().stream()
                                 .map(queue -> new QueueListing(
@@ -85,7 +77,7 @@ final class GrpcQueues implements AdminQueues {
 
     @Override
     public CompletableFuture<QueueDescription> describe(String queue) {
-        return context.toUser(describe(List.of(queue)), all -> Answers.single(all, QueueDescription::error));
+        return messages.toUser(describe(List.of(queue)), all -> Answers.single(all, QueueDescription::error));
     }
 
     @Override
@@ -121,7 +113,7 @@ final class GrpcQueues implements AdminQueues {
 
     @Override
     public CompletableFuture<Void> delete(String queue) {
-        return context.toUser(delete(List.of(queue)), results -> {
+        return messages.toUser(delete(List.of(queue)), results -> {
             Answers.single(results, ItemResult::error);
             return null;
         });
@@ -148,22 +140,22 @@ final class GrpcQueues implements AdminQueues {
                 .setToTopic(redrive.fallbackTopic().orElse(""))
                 .setDryRun(redrive.isPreview())
                 .build();
-        return context.toUser(redrive(request, new RedriveResult(0, 0, 0, 0)));
-    }
-
-    private CompletableFuture<RedriveResult> redrive(RedriveRequest request, RedriveResult before) {
-        return messages.call(getRedriveMethod(), request).thenCompose(answer -> {
-            RedriveResult sum = new RedriveResult(
-                    before.redriven() + answer.getRedriven(),
-                    before.produced() + answer.getProduced(),
-                    before.gone() + answer.getGone(),
-                    before.skipped() + answer.getSkipped());
-            if (answer.getRemaining() == 0) {
-                return CompletableFuture.completedFuture(sum);
-            }
-            RedriveRequest.Builder next = request.toBuilder().clearPositions();
-            return redrive(next.addAllPositions(answer.getNextList()).build(), sum);
+        List<RedriveResponse> steps = new ArrayList<>();
+        var last = messages.repeat(getRedriveMethod(), request, step -> {
+            steps.add(step);
+            return step.getRemaining() == 0
+                    ? Optional.empty()
+                    : Optional.of(request.toBuilder()
+                            .addAllPositions(step.getNextList())
+                            .build());
         });
+        return messages.toUser(
+                last,
+                done -> new RedriveResult(
+                        steps.stream().mapToLong(RedriveResponse::getRedriven).sum(),
+                        steps.stream().mapToLong(RedriveResponse::getProduced).sum(),
+                        steps.stream().mapToLong(RedriveResponse::getGone).sum(),
+                        steps.stream().mapToLong(RedriveResponse::getSkipped).sum()));
     }
 
     private static QueueDescription description(io.varve.proto.v1.QueueDescription queue) {

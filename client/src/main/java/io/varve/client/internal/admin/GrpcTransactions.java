@@ -12,7 +12,6 @@ import io.varve.client.OpenTransactions;
 import io.varve.client.TopicPartition;
 import io.varve.client.TransactionDescription;
 import io.varve.client.TransactionState;
-import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.messages.AdminMessages;
 import io.varve.client.internal.messages.Pages;
 import io.varve.client.internal.messages.Requests;
@@ -28,16 +27,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** {@link AdminTransactions} over the transaction service. <i>Thread-safe.</i> */
-final class GrpcTransactions implements AdminTransactions {
+record GrpcTransactions(AdminMessages messages) implements AdminTransactions {
     private static final String STATE_PREFIX = "TRANSACTION_STATE_";
-
-    private final ClientContext context;
-    private final AdminMessages messages;
-
-    GrpcTransactions(ClientContext context) {
-        this.context = context;
-        this.messages = new AdminMessages(context);
-    }
 
     @Override
     public CompletableFuture<Listed<TransactionDescription>> list() {
@@ -63,7 +54,7 @@ final class GrpcTransactions implements AdminTransactions {
     }
 
     private CompletableFuture<Listed<TransactionDescription>> listAll(ListTransactionsRequest.Builder request) {
-        return context.toUser(
+        return messages.toUser(
                 Pages.transactions(messages, request.build()),
                 answer -> new Listed<>(
                         answer.getTransactionsList().stream()

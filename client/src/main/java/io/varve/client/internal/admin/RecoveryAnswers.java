@@ -4,11 +4,8 @@ package io.varve.client.internal.admin;
 import io.varve.client.DataLossNotice;
 import io.varve.client.RecoveryPlan;
 import io.varve.client.TopicPartition;
-import io.varve.client.internal.Errors;
-import io.varve.client.internal.Exceptions;
 import io.varve.proto.v1.PartitionRecovery;
 import io.varve.proto.v1.RecoveryReplica;
-import io.varve.proto.v1.RecoveryResult;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -20,9 +17,7 @@ final class RecoveryAnswers {
     private RecoveryAnswers() {}
 
     static RecoveryPlan plan(io.varve.proto.v1.RecoveryPlan plan) {
-        if (plan.hasError()) {
-            throw Exceptions.of(Errors.of(plan.getError()));
-        }
+        Answers.throwIf(plan.hasError(), plan.getError());
         return new RecoveryPlan(
                 TopicPartition.of(plan.getTopic(), plan.getPartition()),
                 plan.getPartitionEpoch(),
@@ -31,13 +26,7 @@ final class RecoveryAnswers {
     }
 
     private static RecoveryPlan.Replica replica(RecoveryReplica replica) {
-        RecoveryPlan.State state = switch (replica.getState()) {
-            case RECOVERY_REPLICA_STATE_AVAILABLE -> RecoveryPlan.State.AVAILABLE;
-            case RECOVERY_REPLICA_STATE_DOWN -> RecoveryPlan.State.DOWN;
-            case RECOVERY_REPLICA_STATE_SILENT -> RecoveryPlan.State.SILENT;
-            case RECOVERY_REPLICA_STATE_DAMAGED -> RecoveryPlan.State.DAMAGED;
-            case RECOVERY_REPLICA_STATE_UNSPECIFIED, UNRECOGNIZED -> RecoveryPlan.State.UNKNOWN;
-        };
+        var state = Answers.constant(RecoveryPlan.State.class, "RECOVERY_REPLICA_STATE_", replica.getState());
         var log = new RecoveryPlan.Log(
                 replica.getLastEpoch(),
                 replica.getLogEndOffset(),
@@ -65,12 +54,6 @@ final class RecoveryAnswers {
                         .findFirst()
                         .orElse(-1))
                 .build();
-    }
-
-    static void requireElected(RecoveryResult result) {
-        if (result.hasError()) {
-            throw Exceptions.of(Errors.of(result.getError()));
-        }
     }
 
     static List<DataLossNotice> notices(List<io.varve.proto.v1.DataLossNotice> notices) {

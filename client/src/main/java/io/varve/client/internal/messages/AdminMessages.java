@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -58,22 +59,27 @@ public final class AdminMessages {
 
     /** Calls the RPC with an empty request. */
     public <Q extends Message, R> CompletableFuture<R> call(MethodDescriptor<Q, R> method) {
-        return call(method, method.parseRequest(InputStream.nullInputStream()));
+        return query(method, Function.identity());
+    }
+
+    /** Calls the RPC with an empty request, and converts the response. */
+    public <Q extends Message, R, T> CompletableFuture<T> query(MethodDescriptor<Q, R> method, Function<R, T> convert) {
+        return call(method, method.parseRequest(InputStream.nullInputStream()), convert);
     }
 
     /** Calls the RPC. The future completes on the client's callback thread, and fails with a {@link VarveException}. */
     public <Q extends Message, R> CompletableFuture<R> call(MethodDescriptor<Q, R> method, Q request) {
-        return toUser(send(method, request));
+        return context.toUser(send(method, request));
     }
 
     /** Works like {@link #call(MethodDescriptor, Message)}, with a conversion that must not block. If it throws, the future fails. */
     public <Q extends Message, R, T> CompletableFuture<T> call(
             MethodDescriptor<Q, R> method, Q request, Function<R, T> convert) {
-        return toUser(send(method, request).thenApply(convert));
+        return toUser(send(method, request), convert);
     }
 
     /** Calls the RPC. The future completes on an event loop, so it must not be passed to the application. */
-    public <Q extends Message, R> CompletableFuture<R> send(MethodDescriptor<Q, R> method, Q request) {
+    private <Q extends Message, R> CompletableFuture<R> send(MethodDescriptor<Q, R> method, Q request) {
         if (method.isIdempotent()) {
             // This flag is in the generated code. Other options need protobuf's descriptors, which are slow to load.
             return context.cluster().askAny(method, request, true);
@@ -88,7 +94,32 @@ public final class AdminMessages {
         return context.cluster().askAny(method, request, isPreview, timeout);
     }
 
-    <T> CompletableFuture<T> toUser(CompletableFuture<T> answer) {
-        return context.toUser(answer);
+    /**
+     * Calls the RPC until a response is the last one, with which the future completes. One call is in flight at a time.
+     *
+     * @param next receives each response on the client's callback thread, and returns the next request, or empty to end
+     */
+    public <Q extends Message, R> CompletableFuture<R> repeat(
+            MethodDescriptor<Q, R> method, Q first, Function<R, Optional<Q>> next) {
+        var last = new CompletableFuture<R>();
+        repeat(method, first, next, last);
+        return last;
+    }
+
+    /** Composing the steps instead would keep one future for each call of a long poll. */
+    private <Q extends Message, R> void repeat(
+            MethodDescriptor<Q, R> method, Q request, Function<R, Optional<Q>> next, CompletableFuture<R> last) {
+        var unused = call(method, request)
+                .thenApply(answer -> {
+                    next.apply(answer)
+                            .ifPresentOrElse(again -> repeat(method, again, next, last), () -> last.complete(answer));
+                    return true;
+                })
+                .exceptionally(failure -> last.completeExceptionally(ClientContext.asVarveException(failure)));
+    }
+
+    /** Returns the converted answer as a future for the application, like those of {@link #call(MethodDescriptor, Message)}. */
+    public <R, T> CompletableFuture<T> toUser(CompletableFuture<R> answer, Function<R, T> convert) {
+        return context.toUser(answer, convert);
     }
 }

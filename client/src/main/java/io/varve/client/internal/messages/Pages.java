@@ -17,6 +17,7 @@ import io.varve.proto.v1.ListTransactionsRequest;
 import io.varve.proto.v1.ListTransactionsResponse;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
@@ -30,12 +31,8 @@ public final class Pages {
     /** Joins all pages into one response, which has no page token. */
     public static CompletableFuture<ListPartitionsResponse> partitions(
             AdminMessages messages, ListPartitionsRequest request) {
-        return messages.toUser(partitions(messages, request, ListPartitionsResponse.newBuilder()));
-    }
-
-    private static CompletableFuture<ListPartitionsResponse> partitions(
-            AdminMessages messages, ListPartitionsRequest request, ListPartitionsResponse.Builder all) {
-        return messages.send(getListPartitionsMethod(), request).thenCompose(page -> {
+        var all = ListPartitionsResponse.newBuilder();
+        var last = messages.repeat(getListPartitionsMethod(), request, page -> {
             if (all.getErrorsCount() == 0) {
                 all.addAllErrors(page.getErrorsList()); // Every page has the same errors.
             }
@@ -43,82 +40,65 @@ public final class Pages {
             if (page.hasStaleMetadata()) {
                 all.setStaleMetadata(page.getStaleMetadata());
             }
-            if (page.getNextPageToken().isEmpty()) {
-                return CompletableFuture.completedFuture(all.build());
-            }
-            return partitions(
-                    messages,
-                    request.toBuilder().setPageToken(page.getNextPageToken()).build(),
-                    all);
+            return more(page.getNextPageToken())
+                    .map(token -> request.toBuilder().setPageToken(token).build());
         });
+        return last.thenApply(page -> all.build());
     }
 
     /** Requests all pages, and merges them into one response that has each distinct error once. */
     public static CompletableFuture<ListTransactionsResponse> transactions(
             AdminMessages messages, ListTransactionsRequest request) {
-        return transactions(messages, ListTransactionsResponse.newBuilder(), request);
-    }
-
-    private static CompletableFuture<ListTransactionsResponse> transactions(
-            AdminMessages messages, ListTransactionsResponse.Builder all, ListTransactionsRequest request) {
-        return messages.call(getListTransactionsMethod(), request).thenCompose(page -> {
+        var all = ListTransactionsResponse.newBuilder();
+        var last = messages.repeat(getListTransactionsMethod(), request, page -> {
             all.addAllTransactions(page.getTransactionsList());
             page.getErrorsList().stream()
                     .filter(error -> !all.getErrorsList().contains(error))
                     .forEach(all::addErrors);
-            return page.getNextPageToken().isEmpty()
-                    ? CompletableFuture.completedFuture(all.build())
-                    : transactions(
-                            messages,
-                            all,
-                            request.toBuilder()
-                                    .setPageToken(page.getNextPageToken())
-                                    .build());
+            return more(page.getNextPageToken())
+                    .map(token -> request.toBuilder().setPageToken(token).build());
         });
+        return last.thenApply(page -> all.build());
     }
 
     /** Joins pages until the list ends or has {@code limit} entries. Only in the second case can the result have a page token. */
     public static CompletableFuture<ListMqttSessionsResponse> mqttSessions(
             AdminMessages messages, String prefix, int limit) {
-        return mqttSessions(messages, prefix, limit, ListMqttSessionsResponse.newBuilder());
-    }
-
-    private static CompletableFuture<ListMqttSessionsResponse> mqttSessions(
-            AdminMessages messages, String prefix, int limit, ListMqttSessionsResponse.Builder all) {
-        var request = ListMqttSessionsRequest.newBuilder()
-                .setPrefix(prefix)
-                .setPageSize(Math.min(MQTT_PAGE_ITEMS, limit - all.getSessionsCount()))
-                .setPageToken(all.getNextPageToken());
-        return messages.call(getListMqttSessionsMethod(), request.build()).thenCompose(page -> {
+        var all = ListMqttSessionsResponse.newBuilder();
+        var request =
+                ListMqttSessionsRequest.newBuilder().setPrefix(prefix).setPageSize(Math.min(MQTT_PAGE_ITEMS, limit));
+        var last = messages.repeat(getListMqttSessionsMethod(), request.build(), page -> {
             all.addAllSessions(page.getSessionsList())
-                    .addAllErrors(ofFurtherShards(page.getErrorsList(), all.getErrorsList()))
-                    .setNextPageToken(page.getNextPageToken());
-            return page.getNextPageToken().isEmpty() || all.getSessionsCount() >= limit
-                    ? CompletableFuture.completedFuture(all.build())
-                    : mqttSessions(messages, prefix, limit, all);
+                    .addAllErrors(ofFurtherShards(page.getErrorsList(), all.getErrorsList()));
+            int size = Math.min(MQTT_PAGE_ITEMS, limit - all.getSessionsCount());
+            return more(page.getNextPageToken())
+                    .filter(token -> size > 0)
+                    .map(token -> request.setPageSize(size).setPageToken(token).build());
         });
+        return last.thenApply(
+                page -> all.setNextPageToken(page.getNextPageToken()).build());
     }
 
     /** Joins pages like {@link #mqttSessions(AdminMessages, String, int)}. */
     public static CompletableFuture<ListMqttRetainedResponse> mqttRetained(
             AdminMessages messages, String filter, int limit) {
-        return mqttRetained(messages, filter, limit, ListMqttRetainedResponse.newBuilder());
+        var all = ListMqttRetainedResponse.newBuilder();
+        var request =
+                ListMqttRetainedRequest.newBuilder().setFilter(filter).setPageSize(Math.min(MQTT_PAGE_ITEMS, limit));
+        var last = messages.repeat(getListMqttRetainedMethod(), request.build(), page -> {
+            all.addAllMessages(page.getMessagesList())
+                    .addAllErrors(ofFurtherShards(page.getErrorsList(), all.getErrorsList()));
+            int size = Math.min(MQTT_PAGE_ITEMS, limit - all.getMessagesCount());
+            return more(page.getNextPageToken())
+                    .filter(token -> size > 0)
+                    .map(token -> request.setPageSize(size).setPageToken(token).build());
+        });
+        return last.thenApply(
+                page -> all.setNextPageToken(page.getNextPageToken()).build());
     }
 
-    private static CompletableFuture<ListMqttRetainedResponse> mqttRetained(
-            AdminMessages messages, String filter, int limit, ListMqttRetainedResponse.Builder all) {
-        var request = ListMqttRetainedRequest.newBuilder()
-                .setFilter(filter)
-                .setPageSize(Math.min(MQTT_PAGE_ITEMS, limit - all.getMessagesCount()))
-                .setPageToken(all.getNextPageToken());
-        return messages.call(getListMqttRetainedMethod(), request.build()).thenCompose(page -> {
-            all.addAllMessages(page.getMessagesList())
-                    .addAllErrors(ofFurtherShards(page.getErrorsList(), all.getErrorsList()))
-                    .setNextPageToken(page.getNextPageToken());
-            return page.getNextPageToken().isEmpty() || all.getMessagesCount() >= limit
-                    ? CompletableFuture.completedFuture(all.build())
-                    : mqttRetained(messages, filter, limit, all);
-        });
+    private static Optional<String> more(String nextPageToken) {
+        return nextPageToken.isEmpty() ? Optional.empty() : Optional.of(nextPageToken);
     }
 
     /** Returns the errors of shards that have none yet, because every page repeats the error of an unavailable shard. */

@@ -4,7 +4,6 @@ package io.varve.client.internal.messages;
 import static io.varve.proto.v1.RemoteServiceGrpc.getDescribeRestoresMethod;
 import static io.varve.proto.v1.RemoteServiceGrpc.getPurgeRemotePrefixMethod;
 
-import io.varve.client.internal.ClientContext;
 import io.varve.proto.v1.DescribeRestoresRequest;
 import io.varve.proto.v1.PurgeRemotePrefixRequest;
 import io.varve.proto.v1.PurgeRemotePrefixResponse;
@@ -12,6 +11,7 @@ import io.varve.proto.v1.RestoreProgress;
 import io.varve.proto.v1.RestoreState;
 import io.varve.proto.v1.RestoreTopicsResponse;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -35,26 +35,18 @@ public final class RemotePolling {
                         topic.getTopic(),
                         RestoreProgress.newBuilder().setTopic(topic.getTopic()).build()));
         // A topic that has ended is not asked for again, because a new controller would not know its skipped groups.
-        Supplier<List<String>> running = () -> last.values().stream()
-                .filter(topic -> !topic.hasError() && topic.getState() != RestoreState.RESTORE_STATE_DONE)
-                .map(RestoreProgress::getTopic)
-                .toList();
-        var result = new CompletableFuture<List<RestoreProgress>>();
-        repeat(
-                result,
-                () -> messages.call(
-                        getDescribeRestoresMethod(),
-                        DescribeRestoresRequest.newBuilder()
-                                .addAllTopics(running.get())
-                                .build()),
-                answer -> {
-                    answer.getRestoresList().forEach(topic -> last.put(topic.getTopic(), topic));
-                    onProgress.accept(List.copyOf(last.values()));
-                    if (running.get().isEmpty()) {
-                        result.complete(List.copyOf(last.values()));
-                    }
-                });
-        return result;
+        Supplier<DescribeRestoresRequest> running = () -> DescribeRestoresRequest.newBuilder()
+                .addAllTopics(last.values().stream()
+                        .filter(topic -> !topic.hasError() && topic.getState() != RestoreState.RESTORE_STATE_DONE)
+                        .map(RestoreProgress::getTopic)
+                        .toList())
+                .build();
+        var ended = messages.repeat(getDescribeRestoresMethod(), running.get(), answer -> {
+            answer.getRestoresList().forEach(topic -> last.put(topic.getTopic(), topic));
+            onProgress.accept(List.copyOf(last.values()));
+            return Optional.of(running.get()).filter(request -> request.getTopicsCount() > 0);
+        });
+        return ended.thenApply(answer -> List.copyOf(last.values()));
     }
 
     /**
@@ -64,27 +56,9 @@ public final class RemotePolling {
      */
     public static CompletableFuture<PurgeRemotePrefixResponse> purge(
             AdminMessages messages, PurgeRemotePrefixRequest request, Consumer<PurgeRemotePrefixResponse> onProgress) {
-        var result = new CompletableFuture<PurgeRemotePrefixResponse>();
-        repeat(result, () -> messages.call(getPurgeRemotePrefixMethod(), request), answer -> {
+        return messages.repeat(getPurgeRemotePrefixMethod(), request, answer -> {
             onProgress.accept(answer);
-            if (answer.getDone()) {
-                result.complete(answer);
-            }
+            return answer.getDone() ? Optional.empty() : Optional.of(request);
         });
-        return result;
-    }
-
-    /** Makes one call at a time until the result is complete. A failure completes it. */
-    private static <R> void repeat(
-            CompletableFuture<?> result, Supplier<CompletableFuture<R>> call, Consumer<R> onAnswer) {
-        var unused = call.get()
-                .thenApply(answer -> {
-                    onAnswer.accept(answer);
-                    if (!result.isDone()) {
-                        repeat(result, call, onAnswer);
-                    }
-                    return true;
-                })
-                .exceptionally(failure -> result.completeExceptionally(ClientContext.asVarveException(failure)));
     }
 }

@@ -53,8 +53,4 @@ public final class SendAttempt {
             batch.round = null;
         }
     }
-
-    boolean counts() {
-        return batch.flight == this;
-    }
 }
