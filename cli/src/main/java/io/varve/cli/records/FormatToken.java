@@ -4,6 +4,7 @@ package io.varve.cli.records;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 
 /**
@@ -79,7 +80,7 @@ sealed interface FormatToken {
 
         private int hexByte() {
             try {
-                int value = Integer.parseInt(format, at, at + 2, 16);
+                int value = HexFormat.fromHexDigits(format, at, at + 2);
                 at += 2;
                 return value;
             } catch (NumberFormatException | IndexOutOfBoundsException e) {

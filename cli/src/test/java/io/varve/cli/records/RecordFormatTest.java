@@ -80,6 +80,14 @@ class RecordFormatTest {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"\\x-1", "\\x+1", "\\x1", "\\xg0"})
+    void shouldRefuseAnEscapeWithoutTwoHexadecimalDigits(String format) {
+        assertThatThrownBy(() -> RecordFormat.parse(format))
+                .isInstanceOf(InvalidFormatException.class)
+                .hasMessageContaining("needs two hexadecimal digits");
+    }
+
+    @ParameterizedTest
     @ValueSource(strings = {"%q", "%", "%o{hex}", "%v{rot13}", "%d{stardate}", "%h{%o}", "%h{%h}", "%v{hex", "\\"})
     void shouldRefuseInvalidFormats(String format) {
         assertThatThrownBy(() -> RecordFormat.parse(format))
