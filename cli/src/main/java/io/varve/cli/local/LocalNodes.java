@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.local;
 
+import com.google.common.net.HostAndPort;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
@@ -64,10 +65,11 @@ public final class LocalNodes {
 
     /** Returns the processes of all running nodes of the local cluster in this directory, if one of them is at this address. */
     public static List<Long> pidsBehind(Path directory, String bootstrap) {
-        String port = bootstrap.substring(bootstrap.lastIndexOf(':') + 1);
+        String last = List.of(bootstrap.split(",", -1)).getLast();
+        int port = HostAndPort.fromString(last.strip()).getPort();
         List<LocalNode> running = new LocalDirectory(directory)
                 .nodes().stream().filter(LocalNode::isAlive).toList();
-        return running.stream().anyMatch(node -> String.valueOf(node.portBase()).equals(port))
+        return running.stream().anyMatch(node -> node.portBase() == port)
                 ? running.stream().map(LocalNode::pid).toList()
                 : List.of();
     }

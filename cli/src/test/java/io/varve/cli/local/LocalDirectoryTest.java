@@ -210,6 +210,16 @@ class LocalDirectoryTest {
     }
 
     @Test
+    void shouldFindTheProcessesBehindTheAddressOfARunningNode() throws IOException {
+        LocalDirectory local = new LocalDirectory(root);
+        LocalNode node = running(local, 2);
+        local.save(LocalState.of("id", 2, 9000).with(node));
+
+        assertThat(LocalNodes.pidsBehind(root, "localhost:9000, [::1]:9100 ")).containsExactly(node.pid());
+        assertThat(LocalNodes.pidsBehind(root, "localhost:9000")).isEmpty();
+    }
+
+    @Test
     void shouldNotCreateADiscardedDirectoryAgain() {
         LocalDirectory local = new LocalDirectory(root.resolve("demo"));
         local.create(1);
