@@ -37,6 +37,26 @@ public final class CommandFailure extends RuntimeException {
         return new CommandFailure(ExitStatus.USAGE, "USAGE", message, hint);
     }
 
+    public static CommandFailure timedOut(String message, String hint) {
+        return new CommandFailure(ExitStatus.UNAVAILABLE, "REQUEST_TIMED_OUT", message, hint);
+    }
+
+    public static CommandFailure ioError(String message, String hint) {
+        return new CommandFailure(ExitStatus.FAILURE, "IO_ERROR", message, hint);
+    }
+
+    public static CommandFailure notFound(String message, String hint) {
+        return new CommandFailure(ExitStatus.NOT_FOUND, "RESOURCE_NOT_FOUND", message, hint);
+    }
+
+    public static CommandFailure addressInUse(String message, String hint) {
+        return new CommandFailure(ExitStatus.CONFLICT, "ADDRESS_IN_USE", message, hint);
+    }
+
+    public static CommandFailure unusableCertificate(String message, String hint) {
+        return new CommandFailure(ExitStatus.FAILURE, "CERTIFICATE_UNUSABLE", message, hint);
+    }
+
     /** Returns a copy with another hint, for a command that has better advice than the node. */
     public CommandFailure withHint(String other) {
         return new CommandFailure(status, code, reason, message(), other, metadata);

@@ -2,7 +2,6 @@
 package io.varve.cli;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import picocli.CommandLine.Option;
 
@@ -36,7 +35,7 @@ public final class Confirmation {
         console.err().flush();
         StringBuilder answer = new StringBuilder();
         for (int c = console.in().read(); c != '\n' && c >= 0; c = console.in().read()) {
-            answer.append(new String(new byte[] {(byte) c}, StandardCharsets.ISO_8859_1));
+            answer.append((char) c);
         }
         return answer.toString().strip().toLowerCase(Locale.ROOT).matches("y|yes");
     }

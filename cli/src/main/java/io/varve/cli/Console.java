@@ -48,6 +48,12 @@ public record Console(
         }
     }
 
+    /** Replaces the last line of standard error, which must be a terminal. Empty text erases it. */
+    public void redraw(String text) {
+        err.print("\r\u001b[K" + text);
+        err.flush();
+    }
+
     /** Writes a line to standard error about something that the user may not expect. */
     public void note(String text) {
         err.println("note: " + text);

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.varve.client.ErrorCode;
 import io.varve.client.Outcome;
 import io.varve.client.VarveException;
@@ -111,16 +110,13 @@ public final class Failures {
     }
 
     private static String asJson(CommandFailure failure) {
-        Map<String, Object> object = new LinkedHashMap<>();
-        object.put("code", failure.code());
-        object.put("reason", failure.reason());
-        object.put("message", failure.message());
-        object.put("metadata", failure.metadata());
-        object.put("hint", failure.hint());
-        try {
-            return new ObjectMapper().writeValueAsString(object);
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("a map of strings is always JSON", e);
-        }
+        return JsonNodeFactory.instance
+                .objectNode()
+                .put("code", failure.code())
+                .put("reason", failure.reason())
+                .put("message", failure.message())
+                .putPOJO("metadata", failure.metadata())
+                .put("hint", failure.hint())
+                .toString();
     }
 }

@@ -4,8 +4,6 @@ package io.varve.cli;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine;
-import picocli.CommandLine.Help;
-import picocli.CommandLine.IHelpSectionRenderer;
 
 /**
  * Formats a command's help for a terminal of 80 columns. Lines break only at spaces, so that names such as {@code
@@ -27,14 +25,8 @@ final class HelpLayout {
     /** Replaces picocli's layout in all commands. Nothing else is loaded or computed until help is printed. */
     static void install(CommandLine root) {
         root.setHelpSectionKeys(List.of("help"));
-        root.setHelpSectionMap(Map.of("help", new Renderer()));
-    }
-
-    private static final class Renderer implements IHelpSectionRenderer {
-        @Override
-        public String render(Help help) {
-            return new HelpLayout(help.ansi().enabled()).format(new CommandHelp(help.commandSpec()));
-        }
+        root.setHelpSectionMap(Map.of(
+                "help", help -> new HelpLayout(help.ansi().enabled()).format(new CommandHelp(help.commandSpec()))));
     }
 
     private String format(CommandHelp help) {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 
 /** Handles Ctrl-C for a long-running command: stops it, and gives it time to report its results. The exit code is that of the signal. Thread-safe. */
 public final class Interruption implements AutoCloseable {
@@ -17,13 +17,7 @@ public final class Interruption implements AutoCloseable {
                         return;
                     }
                     stop.run();
-                    try {
-                        if (!finished.await(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-                            return;
-                        }
-                    } catch (InterruptedException e) {
-                        Thread.currentThread().interrupt();
-                    }
+                    var unused = Uninterruptibles.awaitUninterruptibly(finished, timeout);
                 },
                 "interruption");
     }

@@ -2,24 +2,15 @@
 package io.varve.cli;
 
 import com.google.protobuf.MessageOrBuilder;
-import io.varve.client.VarveException;
 import io.varve.client.internal.messages.AdminMessages;
 import io.varve.proto.v1.Error;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /** Collects the failures of a command that acts on several items. Confined to one thread. */
 public final class ItemFailures {
     private final List<CommandFailure> failures = new ArrayList<>();
     private int items;
-
-    /** Records the outcome of one item, and returns whether it succeeded. */
-    public boolean note(Optional<VarveException> error) {
-        items++;
-        error.ifPresent(failure -> failures.add(Failures.of(failure)));
-        return error.isEmpty();
-    }
 
     /** Records the outcome of one item in a response, and returns whether it succeeded. */
     public boolean note(boolean failed, Error error) {
@@ -32,13 +23,17 @@ public final class ItemFailures {
 
     /** As {@link #note(boolean, Error)}, but a failure also says whether the change may have been applied. */
     public boolean noteWithOutcome(boolean failed, Error error) {
-        return note(failed ? Optional.of(AdminMessages.exception(error)) : Optional.empty());
+        items++;
+        if (failed) {
+            failures.add(Failures.of(AdminMessages.exception(error)));
+        }
+        return !failed;
     }
 
     /** Returns the outcome of a list that was printed without the parts that these errors stand for. */
     public static ItemFailures ofPartialList(List<Error> errors) {
         ItemFailures failures = new ItemFailures();
-        failures.note(Optional.empty());
+        failures.items++; // The part that was printed.
         errors.forEach(error -> failures.note(true, error));
         return failures;
     }

@@ -2,45 +2,31 @@
 package io.varve.cli;
 
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** Placeholders for the commands that the launcher passes to the node's programs, so that help, completion and spelling suggestions include them. */
-final class LauncherCommands {
-    private LauncherCommands() {}
+abstract class LauncherCommands extends Subcommand {
+    @Parameters(hidden = true)
+    private List<String> arguments = List.of();
 
     @Command(
             name = "node",
             description = "Format, run and recover a node, and list its settings.",
             footer = "Run `varve node --help` to list the subcommands.")
-    static final class Node implements Callable<Integer> {
-        @Parameters(hidden = true)
-        private List<String> arguments = List.of();
-
-        @Override
-        public Integer call() {
-            throw launcherRequired("node", arguments);
-        }
-    }
+    static final class Node extends LauncherCommands {}
 
     @Command(
             name = "debug",
             description = "Verify and dump the files in a node's storage directory.",
             footer = "Run `varve debug --help` to list the subcommands.")
-    static final class Debug implements Callable<Integer> {
-        @Parameters(hidden = true)
-        private List<String> arguments = List.of();
+    static final class Debug extends LauncherCommands {}
 
-        @Override
-        public Integer call() {
-            throw launcherRequired("debug", arguments);
-        }
-    }
-
-    private static CommandFailure launcherRequired(String name, List<String> arguments) {
+    @Override
+    public Integer call() {
+        String name = spec().name();
         String line = String.join(" ", arguments);
-        return new CommandFailure(
+        throw new CommandFailure(
                 ExitStatus.FAILURE,
                 "NO_LAUNCHER",
                 name + " is a separate program, which only the launcher script can start",

@@ -2,6 +2,7 @@
 package io.varve.cli;
 
 import io.varve.client.TopicPartition;
+import java.util.List;
 import java.util.OptionalInt;
 import picocli.CommandLine.ITypeConverter;
 
@@ -24,6 +25,13 @@ public record PartitionName(String topic, OptionalInt partition) {
                     "'" + text + "' is not a partition", "write TOPIC:PARTITION, for example orders:0");
         }
         return new PartitionName(text.substring(0, colon), OptionalInt.of(Integer.parseInt(number)));
+    }
+
+    /** Checks that a command was given either partitions or {@code --all}. */
+    public static void requireEither(List<PartitionName> names, boolean all, String command, String hint) {
+        if (all == !names.isEmpty()) {
+            throw CommandFailure.usage(command + " needs partitions or --all" + (all ? ", and not both" : ""), hint);
+        }
     }
 
     /** Returns the partition, or throws a usage error if this names a whole topic. */

@@ -9,7 +9,6 @@ import java.time.Duration;
  */
 public final class ProgressLine implements AutoCloseable {
     private static final long LOG_INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
-    private static final String ERASE = "\r\u001b[K";
 
     /** A line that wraps could not be erased, so wrapping is off while it is written. */
     private static final String UNWRAPPED = "\u001b[?7l%s\u001b[?7h";
@@ -25,8 +24,7 @@ public final class ProgressLine implements AutoCloseable {
 
     public synchronized void show(String text) {
         if (console.showsProgress()) {
-            console.err().print(ERASE + UNWRAPPED.formatted(Table.printable(text)));
-            console.err().flush();
+            console.redraw(UNWRAPPED.formatted(Table.printable(text)));
         } else if (!forPrograms && System.nanoTime() - nextLogNanos >= 0) {
             nextLogNanos = System.nanoTime() + LOG_INTERVAL_NANOS;
             console.err().println(Table.printable(text));
@@ -36,8 +34,7 @@ public final class ProgressLine implements AutoCloseable {
     @Override
     public synchronized void close() {
         if (console.showsProgress()) {
-            console.err().print(ERASE);
-            console.err().flush();
+            console.redraw("");
         }
     }
 }

@@ -46,19 +46,15 @@ final class Reachability {
     static CompletableFuture<String> watch(String bootstrap, BooleanSupplier answered) {
         CompletableFuture<String> unreachableReason = new CompletableFuture<>();
         long beganNanos = System.nanoTime();
-        Thread thread = new Thread(
-                () -> {
-                    while (!answered.getAsBoolean() && !unreachableReason.isDone()) {
-                        LockSupport.parkNanos(POLL_NANOS);
-                        String why = unreachableReason(bootstrap, Duration.ofNanos(System.nanoTime() - beganNanos));
-                        if (why != null) {
-                            unreachableReason.complete(why);
-                        }
-                    }
-                },
-                "reachability");
-        thread.setDaemon(true);
-        thread.start();
+        Thread.ofPlatform().daemon().name("reachability").start(() -> {
+            while (!answered.getAsBoolean() && !unreachableReason.isDone()) {
+                LockSupport.parkNanos(POLL_NANOS);
+                String why = unreachableReason(bootstrap, Duration.ofNanos(System.nanoTime() - beganNanos));
+                if (why != null) {
+                    unreachableReason.complete(why);
+                }
+            }
+        });
         return unreachableReason;
     }
 

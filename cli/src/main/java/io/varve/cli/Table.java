@@ -4,6 +4,8 @@ package io.varve.cli;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
 
 /**
  * A text table with two spaces between columns and no trailing spaces. Numbers are right-aligned, and text is left-aligned. Confined to one thread.
@@ -27,11 +29,12 @@ public final class Table {
 
     /** Adds a row of as many cells as there are headers. */
     public void row(Object... cells) {
-        List<String> texts = new ArrayList<>();
-        for (Object cell : cells) {
-            texts.add(String.valueOf(cell));
-        }
-        add(texts);
+        add(Stream.of(cells).map(String::valueOf).toList());
+    }
+
+    /** Returns a constant of the protocol as a word, such as {@code shutting-down} for {@code NODE_STATUS_SHUTTING_DOWN}. */
+    public static String word(Enum<?> constant, String prefix) {
+        return constant.name().replace(prefix, "").toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     public static String orDash(String text) {

@@ -2,7 +2,6 @@
 package io.varve.cli;
 
 import io.varve.proto.NearestName;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -30,8 +29,8 @@ final class UsageErrors {
         String hint = positionHint(mistake, name).orElse("see " + name + " --help");
         if (mistake instanceof MissingParameterException missing
                 && !missing.getMissing().isEmpty()) {
-            List<String> labels = new ArrayList<>();
-            missing.getMissing().forEach(argument -> labels.add(label(argument)));
+            List<String> labels =
+                    missing.getMissing().stream().map(UsageErrors::label).toList();
             return CommandFailure.usage(name + " needs " + String.join(" and ", labels), hint);
         }
         return CommandFailure.usage(sentence(mistake), hint);

@@ -29,7 +29,6 @@ import io.varve.cli.schema.SchemaCommand;
 import io.varve.cli.topic.TopicCommand;
 import io.varve.cli.transaction.TransactionCommand;
 import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -149,13 +148,10 @@ public final class VarveCommand implements Runnable {
             int code = command.execute(args);
             console.out().flush();
             return code;
-        } catch (Console.OutputClosed e) {
-            return end(e, json, console);
         } catch (java.io.IOException e) {
-            return end(new Console.OutputClosed(e), json, console);
+            return report(new Console.OutputClosed(e), json, console);
         } catch (RuntimeException | Error e) {
-            Failures.print(e, json, console);
-            return Failures.of(e).status().code();
+            return report(e, json, console);
         }
     }
 
@@ -176,15 +172,18 @@ public final class VarveCommand implements Runnable {
         }
     }
 
-    /** Returns the exit code after a failed write. A closed pipe counts as success, and any other cause, such as a full disk, as a failure. */
-    private static int end(Console.OutputClosed closed, boolean json, Console console) {
-        if (closed.isBrokenPipe()) {
-            return ExitStatus.OK.code();
+    /** Prints a failure, and returns its exit code. A reader that has closed the pipe, as {@code head} does, is no failure. */
+    private static int report(Throwable thrown, boolean json, Console console) {
+        if (thrown instanceof Console.OutputClosed closed) {
+            return closed.isBrokenPipe()
+                    ? ExitStatus.OK.code()
+                    : report(
+                            CommandFailure.ioError("cannot write to standard output: " + closed.why(), ""),
+                            json,
+                            console);
         }
-        CommandFailure failure = new CommandFailure(
-                ExitStatus.FAILURE, "IO_ERROR", "cannot write to standard output: " + closed.why(), "");
-        Failures.print(failure, json, console);
-        return failure.status().code();
+        Failures.print(thrown, json, console);
+        return Failures.of(thrown).status().code();
     }
 
     /** Returns only the command that the first argument names, if possible. Building all parsers would dominate a short command's run time. */
@@ -209,6 +208,7 @@ public final class VarveCommand implements Runnable {
         // An argument that begins with @ is data, not the name of an argument file.
         command.setExpandAtFiles(false);
         command.registerConverter(Path.class, new PathOption(console.environment()));
+        command.registerConverter(PartitionName.class, new PartitionName.Converter());
         command.setCaseInsensitiveEnumValuesAllowed(true);
         HelpLayout.install(command);
         command.setAbbreviatedOptionsAllowed(false);
@@ -217,18 +217,10 @@ public final class VarveCommand implements Runnable {
         command.setOut(new PrintWriter(console.out(), true, StandardCharsets.UTF_8));
         command.setErr(new PrintWriter(console.err(), true));
         command.setExecutionStrategy(VarveCommand::execute);
-        command.setParameterExceptionHandler((mistake, args) -> {
-            CommandFailure failure = UsageErrors.describe(mistake);
-            Failures.print(failure, asksForJson(args), console);
-            return failure.status().code();
-        });
-        command.setExecutionExceptionHandler((thrown, failed, parsed) -> {
-            if (thrown instanceof Console.OutputClosed closed) {
-                return end(closed, asksForJson(parsed.originalArgs().toArray(String[]::new)), console);
-            }
-            Failures.print(thrown, asksForJson(parsed.originalArgs().toArray(String[]::new)), console);
-            return Failures.of(thrown).status().code();
-        });
+        command.setParameterExceptionHandler(
+                (mistake, args) -> report(UsageErrors.describe(mistake), asksForJson(args), console));
+        command.setExecutionExceptionHandler((thrown, failed, parsed) ->
+                report(thrown, asksForJson(parsed.originalArgs().toArray(String[]::new)), console));
         return command;
     }
 
@@ -272,8 +264,6 @@ public final class VarveCommand implements Runnable {
     }
 
     static String usage(CommandLine command) {
-        StringWriter text = new StringWriter();
-        command.usage(new PrintWriter(text), command.getColorScheme());
-        return text.toString();
+        return command.getUsageMessage(command.getColorScheme());
     }
 }

@@ -18,7 +18,6 @@ public final class WaitIndicator implements AutoCloseable {
     private static final long INITIAL_DELAY_NANOS = 2_000_000_000;
     private static final long REDRAW_NANOS = 1_000_000_000;
     private static final long TICK_MILLIS = 200;
-    private static final String ERASE = "\r\u001b[K";
 
     private final Console console;
     private final String what;
@@ -63,10 +62,8 @@ public final class WaitIndicator implements AutoCloseable {
         }
         nextNanos = now + REDRAW_NANOS;
         if (console.showsProgress()) {
-            console.err()
-                    .print(ERASE + "waiting for " + what + " ... "
-                            + Units.span(elapsed().toMillis()) + " of " + Units.span(limit.toMillis()));
-            console.err().flush();
+            console.redraw("waiting for " + what + " ... "
+                    + Units.span(elapsed().toMillis()) + " of " + Units.span(limit.toMillis()));
         } else if (!shown) {
             console.err().println("waiting for " + what + ", up to " + Units.span(limit.toMillis()) + " ...");
         }
@@ -106,8 +103,7 @@ public final class WaitIndicator implements AutoCloseable {
     /** Erases the line from the terminal before other output. The next tick may redraw it. */
     public void clear() {
         if (shown && console.showsProgress()) {
-            console.err().print(ERASE);
-            console.err().flush();
+            console.redraw("");
             shown = false;
         }
     }

@@ -39,10 +39,6 @@ public final class WatchOptions {
         }
     }
 
-    public boolean watching() {
-        return interval != null;
-    }
-
     /** Shows the view, and returns its last exit code. A watch continues while the cluster is unavailable, but any other failure ends it. */
     public int run(Console console, View view) {
         Duration pause = interval;

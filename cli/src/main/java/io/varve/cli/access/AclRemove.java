@@ -64,11 +64,8 @@ final class AclRemove extends ClientCommand {
                 calls.call(getListRulesMethod(), Requests.listRules()).getRulesList();
         AccessRule acl = AclInput.of(calls)
                 .find(stored, exact)
-                .orElseThrow(() -> new CommandFailure(
-                        ExitStatus.NOT_FOUND,
-                        "RESOURCE_NOT_FOUND",
-                        "there is no ACL \"" + AclSyntax.of(exact) + "\"",
-                        "list the ACLs with varve acl list"));
+                .orElseThrow(() -> CommandFailure.notFound(
+                        "there is no ACL \"" + AclSyntax.of(exact) + "\"", "list the ACLs with varve acl list"));
         var request = ChangeRulesRequest.newBuilder().addRemoved(acl).build();
         calls.call(getChangeRulesMethod(), request);
         println("removed: " + AclSyntax.of(acl));

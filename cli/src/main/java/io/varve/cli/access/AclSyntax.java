@@ -7,6 +7,7 @@ import io.varve.proto.v1.AccessRule;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Resource;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -69,18 +70,15 @@ public final class AclSyntax {
 
     static Operation operation(String text) {
         String wanted = text.strip().toUpperCase(Locale.ROOT).replace('-', '_');
-        return Arrays.stream(Operation.values())
+        List<Operation> known = Arrays.stream(Operation.values())
                 .filter(o -> o != Operation.UNRECOGNIZED && o != Operation.OPERATION_UNSPECIFIED)
+                .toList();
+        return known.stream()
                 .filter(o -> o.name().equals("OPERATION_" + wanted))
                 .findFirst()
                 .orElseThrow(() -> CommandFailure.usage(
                         "\"" + text + "\" is not an operation",
-                        "use one of "
-                                + Arrays.stream(Operation.values())
-                                        .filter(o ->
-                                                o != Operation.UNRECOGNIZED && o != Operation.OPERATION_UNSPECIFIED)
-                                        .map(AclWords::of)
-                                        .collect(Collectors.joining(", "))));
+                        "use one of " + known.stream().map(AclWords::of).collect(Collectors.joining(", "))));
     }
 
     private static Resource resource(String text) {

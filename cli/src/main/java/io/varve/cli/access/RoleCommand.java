@@ -150,9 +150,7 @@ public final class RoleCommand extends ParentCommand {
             String exact = typed.startsWith(AclWords.GROUP) ? typed : AclSyntax.principal(typed);
             String member = stored.contains(exact) ? exact : input.member(typed);
             if (!stored.contains(member)) {
-                throw new CommandFailure(
-                        ExitStatus.NOT_FOUND,
-                        "RESOURCE_NOT_FOUND",
+                throw CommandFailure.notFound(
                         words(List.of(member)) + " is not a member of the role " + role + ", so nothing was removed",
                         "list the members with varve role list");
             }

@@ -151,9 +151,7 @@ final class BenchConsume extends ReportCommand {
             }
             lastNanos = polled.isEmpty() ? lastNanos : System.nanoTime();
             if (System.nanoTime() - lastNanos > connection.timeout(console()).toNanos()) {
-                throw new CommandFailure(
-                        ExitStatus.UNAVAILABLE,
-                        "REQUEST_TIMED_OUT",
+                throw CommandFailure.timedOut(
                         "received no record from " + topic + " for "
                                 + Units.seconds(connection.timeout(console()).toMillis() / 1e3) + ", after " + read
                                 + " of "

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.bench;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.collect.ImmutableMap;
 import io.varve.cli.Throughput;
 import io.varve.cli.Units;
-import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -28,16 +28,8 @@ record BenchReport(
 
     private static final double MICROS_PER_MILLI = 1_000;
 
-    private static final Map<String, Double> PERCENTILES = percentiles();
-
-    private static Map<String, Double> percentiles() {
-        Map<String, Double> percentiles = new LinkedHashMap<>();
-        percentiles.put("p50", 50.0);
-        percentiles.put("p95", 95.0);
-        percentiles.put("p99", 99.0);
-        percentiles.put("p99.9", 99.9);
-        return percentiles;
-    }
+    private static final Map<String, Double> PERCENTILES =
+            ImmutableMap.of("p50", 50.0, "p95", 95.0, "p99", 99.0, "p99.9", 99.9);
 
     String asText() {
         StringBuilder text = new StringBuilder();
@@ -67,32 +59,28 @@ record BenchReport(
 
     /** Returns the report as JSON. A CPU cost that is unknown is null. */
     String asJson() {
-        Map<String, Object> all = new LinkedHashMap<>();
-        all.put("setting", setting);
-        all.put("records", throughput.records());
-        all.put("bytes", throughput.bytes());
-        all.put("seconds", throughput.seconds());
-        all.put("recordsPerSecond", throughput.recordsPerSecond());
-        all.put("mebibytesPerSecond", throughput.mebibytesPerSecond());
-        all.put("errors", errors);
-        all.put("retries", retries);
+        ObjectNode all = JsonNodeFactory.instance
+                .objectNode()
+                .putPOJO("setting", setting)
+                .put("records", throughput.records())
+                .put("bytes", throughput.bytes())
+                .put("seconds", throughput.seconds())
+                .put("recordsPerSecond", throughput.recordsPerSecond())
+                .put("mebibytesPerSecond", throughput.mebibytesPerSecond())
+                .put("errors", errors)
+                .put("retries", retries);
         latency.ifPresent(histogram -> {
-            Map<String, Double> millis = new LinkedHashMap<>();
+            ObjectNode millis = all.putObject("latencyMillis");
             PERCENTILES.forEach((name, percentile) ->
                     millis.put(name, histogram.getValueAtPercentile(percentile) / MICROS_PER_MILLI));
             millis.put("max", histogram.getMaxValue() / MICROS_PER_MILLI);
             millis.put("mean", histogram.getMean() / MICROS_PER_MILLI);
-            all.put("latencyMillis", millis);
         });
-        Map<String, Object> cost = new LinkedHashMap<>();
-        cost.put("client", cpu.client().isPresent() ? cpu.client().getAsDouble() : null);
-        cost.put("nodes", cpu.nodes().isPresent() ? cpu.nodes().getAsDouble() : null);
-        all.put("cpuSecondsPerGigabyte", cost);
-        try {
-            return new ObjectMapper().writerWithDefaultPrettyPrinter().writeValueAsString(all);
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("numbers and names are always JSON", e);
-        }
+        ObjectNode cost =
+                all.putObject("cpuSecondsPerGigabyte").putNull("client").putNull("nodes");
+        cpu.client().ifPresent(seconds -> cost.put("client", seconds));
+        cpu.nodes().ifPresent(seconds -> cost.put("nodes", seconds));
+        return all.toPrettyString();
     }
 
     private static String millis(long micros) {

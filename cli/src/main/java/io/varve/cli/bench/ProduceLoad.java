@@ -112,9 +112,7 @@ final class ProduceLoad {
         for (int i = 0; i < producers.size(); i++) {
             Producer<byte[], byte[]> producer = producers.get(i);
             long share = records / producers.size() + (i < records % producers.size() ? 1 : 0);
-            Thread thread = new Thread(() -> send(producer, share), "bench-" + i);
-            thread.start();
-            threads.add(thread);
+            threads.add(Thread.ofPlatform().name("bench-" + i).start(() -> send(producer, share)));
         }
         for (Thread thread : threads) {
             while (thread.isAlive()) {

@@ -4,7 +4,6 @@ package io.varve.cli.cert;
 import static io.varve.proto.v1.SecurityServiceGrpc.getDescribeCertificatesMethod;
 
 import io.varve.cli.ExitStatus;
-import io.varve.cli.ProtoJson;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.proto.v1.DescribeCertificatesResponse;
@@ -32,10 +31,11 @@ final class CertStatus extends ReportCommand {
     @Override
     protected int run() {
         DescribeCertificatesResponse all = connect().call(getDescribeCertificatesMethod());
-        if (output.json()) {
-            println(ProtoJson.of(all));
-            return ExitStatus.OK.code();
-        }
+        print(all, () -> render(all));
+        return ExitStatus.OK.code();
+    }
+
+    private static String render(DescribeCertificatesResponse all) {
         Table table = new Table(">NODE", "PEER.TLS", "SERIAL", "UNTIL", "FOR", "ISSUED BY", "TRUSTS");
         for (NodeCertificate node : all.getNodesList()) {
             table.row(
@@ -47,13 +47,12 @@ final class CertStatus extends ReportCommand {
                     Table.orDash(node.getIssuer()),
                     Table.orDash(String.join(", ", node.getTrustedList())));
         }
-        console().print(table.render());
-        all.getRevokedList().forEach(serial -> println("revoked: " + serial));
+        StringBuilder text = new StringBuilder(table.render());
+        all.getRevokedList().forEach(serial -> text.append("revoked: " + serial + "\n"));
         all.getNodesList().stream()
                 .filter(node -> !node.getProblem().isEmpty())
-                .forEach(node -> println("node " + node.getNodeId() + ": " + node.getProblem()));
-        println(nextStep(all.getNodesList()));
-        return ExitStatus.OK.code();
+                .forEach(node -> text.append("node " + node.getNodeId() + ": " + node.getProblem() + "\n"));
+        return text + nextStep(all.getNodesList()) + "\n";
     }
 
     /** Formats an expiry date, with the time of day if it is within a week of now. */

@@ -102,9 +102,7 @@ public final class CertificateAuthority {
                     "the file " + e.getFile() + " does not exist",
                     "create the CA with varve cert ca");
         } catch (IOException e) {
-            throw new CommandFailure(
-                    ExitStatus.FAILURE,
-                    "CERTIFICATE_UNUSABLE",
+            throw CommandFailure.unusableCertificate(
                     "the CA in " + directory + " cannot be used: " + e.getMessage(),
                     "ca.crt and ca.key must be the certificate and the key of one CA, both in PEM");
         }
@@ -232,11 +230,8 @@ public final class CertificateAuthority {
             String algorithm = "RSA".equals(key.getAlgorithm()) ? "SHA256withRSA" : "SHA256withECDSA";
             return new JcaContentSignerBuilder(algorithm).build(key);
         } catch (OperatorCreationException e) {
-            throw new CommandFailure(
-                    ExitStatus.FAILURE,
-                    "CERTIFICATE_UNUSABLE",
-                    "the CA's key cannot sign: " + e.getMessage(),
-                    "use a CA with an RSA or an EC key");
+            throw CommandFailure.unusableCertificate(
+                    "the CA's key cannot sign: " + e.getMessage(), "use a CA with an RSA or an EC key");
         }
     }
 }

@@ -2,7 +2,6 @@
 package io.varve.cli.cert;
 
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ExitStatus;
 import io.varve.proto.ShellWord;
 import io.varve.proto.Text;
 import java.io.IOException;
@@ -27,11 +26,8 @@ record PemInput(Path file, List<Object> objects) {
         try {
             text = Text.decode(Files.readAllBytes(file), StandardCharsets.UTF_8);
         } catch (IllegalArgumentException e) {
-            throw new CommandFailure(
-                    ExitStatus.FAILURE,
-                    "CERTIFICATE_UNUSABLE",
-                    file + " " + e.getMessage(),
-                    "save a PEM file as UTF-8, or convert a DER file to PEM with openssl");
+            throw CommandFailure.unusableCertificate(
+                    file + " " + e.getMessage(), "save a PEM file as UTF-8, or convert a DER file to PEM with openssl");
         }
         List<Object> objects = new ArrayList<>();
         try (PEMParser parser = new PEMParser(new StringReader(text))) {
@@ -70,9 +66,7 @@ record PemInput(Path file, List<Object> objects) {
         String key = ShellWord.of(file.toString());
         String plain = ShellWord.of(file + ".plain");
         String original = ShellWord.of(file + ".orig");
-        throw new CommandFailure(
-                ExitStatus.FAILURE,
-                "CERTIFICATE_UNUSABLE",
+        throw CommandFailure.unusableCertificate(
                 encrypted ? "the key in " + file + " is protected by a password" : file + " has no private key in PEM",
                 encrypted || objects.isEmpty()
                         ? "put a plain PEM copy in its place: openssl pkey -in %1$s -out %2$s && mv %1$s %3$s && mv %2$s %1$s"

@@ -43,7 +43,6 @@ final class PemOutput {
                         "FILE_EXISTS",
                         exists.getFile() + " already exists, and may be in use",
                         "move it away, or choose another --dir")
-                : new CommandFailure(
-                        ExitStatus.FAILURE, "IO_ERROR", directory + " cannot be written: " + e.getMessage(), "");
+                : CommandFailure.ioError(directory + " cannot be written: " + e.getMessage(), "");
     }
 }

@@ -11,7 +11,6 @@ import io.varve.cli.Units;
 import io.varve.proto.v1.ListNodesResponse;
 import io.varve.proto.v1.NodeDisk;
 import io.varve.proto.v1.NodeListing;
-import java.util.Locale;
 import picocli.CommandLine.Command;
 
 @Command(
@@ -68,10 +67,6 @@ final class BrokerList extends ReportCommand {
         if (!node.getProbeError().isEmpty()) {
             return "unreachable";
         }
-        return node.getStatus()
-                .name()
-                .replace("NODE_STATUS_", "")
-                .toLowerCase(Locale.ROOT)
-                .replace('_', '-');
+        return Table.word(node.getStatus(), "NODE_STATUS_");
     }
 }

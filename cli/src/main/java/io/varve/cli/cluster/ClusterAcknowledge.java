@@ -40,7 +40,6 @@ final class ClusterAcknowledge extends ReportCommand {
     @Parameters(
             paramLabel = "TOPIC[/PARTITION]",
             arity = "0..*",
-            converter = PartitionName.Converter.class,
             description = "The partitions whose notices to clear. A topic name selects all of its partitions.")
     private List<PartitionName> names = List.of();
 

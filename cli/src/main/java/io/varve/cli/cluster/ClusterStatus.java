@@ -6,7 +6,6 @@ import static io.varve.proto.v1.ClusterServiceGrpc.getListNodesMethod;
 
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ExitStatus;
-import io.varve.cli.ProtoJson;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.WatchOptions;
 import io.varve.proto.v1.DescribeClusterResponse;
@@ -32,11 +31,7 @@ final class ClusterStatus extends ReportCommand {
 
     private int show(AdminCalls calls) {
         DescribeClusterResponse cluster = calls.call(getDescribeClusterMethod());
-        if (output.json()) {
-            println(ProtoJson.of(cluster));
-        } else {
-            console().print(HealthReport.render(cluster) + BrokerList.render(calls.call(getListNodesMethod())));
-        }
+        print(cluster, () -> HealthReport.render(cluster) + BrokerList.render(calls.call(getListNodesMethod())));
         return (cluster.getHealthy() ? ExitStatus.OK : ExitStatus.UNHEALTHY).code();
     }
 }

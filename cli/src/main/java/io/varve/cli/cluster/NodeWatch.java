@@ -7,7 +7,6 @@ import static io.varve.proto.v1.PlacementServiceGrpc.getSetNodeDutyMethod;
 
 import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ExitStatus;
 import io.varve.cli.Units;
 import io.varve.cli.WaitIndicator;
 import io.varve.client.internal.messages.Pages;
@@ -76,11 +75,8 @@ final class NodeWatch {
         try (WaitIndicator wait = calls.waitFor(what)) {
             while (!condition.test(node(id))) {
                 if (wait.elapsed().compareTo(wait.limit()) > 0) {
-                    throw new CommandFailure(
-                            ExitStatus.UNAVAILABLE,
-                            "REQUEST_TIMED_OUT",
-                            "waited " + Units.span(wait.limit().toMillis()) + " for " + what,
-                            hint);
+                    throw CommandFailure.timedOut(
+                            "waited " + Units.span(wait.limit().toMillis()) + " for " + what, hint);
                 }
                 wait.tick();
                 LockSupport.parkNanos(POLL_NANOS);

@@ -13,7 +13,6 @@ import io.varve.cli.WatchOptions;
 import io.varve.proto.v1.DescribeQuorumResponse;
 import io.varve.proto.v1.QuorumMember;
 import io.varve.proto.v1.QuorumRole;
-import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -58,7 +57,7 @@ final class QuorumStatus extends ReportCommand {
         for (QuorumMember member : quorum.getMembersList()) {
             table.row(
                     member.getNodeId(),
-                    word(member.getRole().name(), "QUORUM_ROLE_"),
+                    Table.word(member.getRole(), "QUORUM_ROLE_"),
                     member.getAddress().isEmpty() ? "-" : member.getAddress(),
                     Table.orDash(member.getMatchIndex()),
                     Table.orDash(member.getLag()),
@@ -77,9 +76,5 @@ final class QuorumStatus extends ReportCommand {
             case QUORUM_MEMBER_STATE_UNREACHABLE -> "unreachable";
             case QUORUM_MEMBER_STATE_UNSPECIFIED, UNRECOGNIZED -> "unknown";
         };
-    }
-
-    private static String word(String name, String prefix) {
-        return name.replace(prefix, "").toLowerCase(Locale.ROOT);
     }
 }

@@ -3,7 +3,6 @@ package io.varve.cli.config;
 
 import static io.varve.proto.v1.ConfigServiceGrpc.getAlterClusterConfigsMethod;
 
-import io.varve.cli.ProtoJson;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.proto.v1.AlterClusterConfigsRequest;
@@ -64,10 +63,6 @@ abstract class ConfigChangeCommand extends ReportCommand {
                 .setValidateOnly(dryRun)
                 .build();
         AlterClusterConfigsResponse answer = connect().call(getAlterClusterConfigsMethod(), request);
-        if (output.json()) {
-            println(ProtoJson.of(answer));
-            return 0;
-        }
         Table table = new Table("CONFIG", "BEFORE", dryRun ? "WOULD BE" : "NOW", "TAKES EFFECT");
         for (ChangedConfig config : answer.getConfigsList()) {
             boolean isInherited = kind == Kind.BROKER && config.getSource() == ConfigSource.CONFIG_SOURCE_CLUSTER;
@@ -77,7 +72,7 @@ abstract class ConfigChangeCommand extends ReportCommand {
                     orNotSet(config.getAfter()) + (isInherited ? " (cluster)" : ""),
                     config.getBefore().equals(config.getAfter()) ? "it was so before" : config.getTakesEffect());
         }
-        console().print(table.render());
+        print(answer, table::render);
         return 0;
     }
 

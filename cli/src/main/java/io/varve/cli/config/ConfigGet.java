@@ -3,6 +3,7 @@ package io.varve.cli.config;
 
 import static io.varve.proto.v1.ConfigServiceGrpc.getDescribeClusterConfigsMethod;
 
+import com.google.protobuf.MessageOrBuilder;
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ProtoJson;
 import io.varve.cli.ReportCommand;
@@ -57,11 +58,7 @@ final class ConfigGet extends ReportCommand {
         Map<String, ConfigValue> found = calls.await(() -> ConfigLookup.of(calls.messages(), kind, target.name()));
         ConfigLookup.requireKnown(target.rest(), found.keySet(), kind == Kind.TOPIC ? "topic config" : "setting");
         List<ConfigValue> shown = chosen(found.values(), target.rest());
-        if (output.json()) {
-            println(json(target.name(), shown));
-        } else {
-            console().print(table(shown));
-        }
+        print(answer(target.name(), shown), () -> table(shown));
         return 0;
     }
 
@@ -108,15 +105,15 @@ final class ConfigGet extends ReportCommand {
         return table.render();
     }
 
-    private String json(String name, List<ConfigValue> shown) {
+    private MessageOrBuilder answer(String name, List<ConfigValue> shown) {
         if (kind == Kind.BROKER) {
-            return ProtoJson.of(DescribeNodeConfigsResponse.newBuilder()
+            return DescribeNodeConfigsResponse.newBuilder()
                     .setNodeId(Kind.nodeId(name))
-                    .addAllConfigs(shown));
+                    .addAllConfigs(shown);
         }
         var answer = DescribeTopicConfigsResponse.newBuilder();
         answer.addTopicsBuilder().setTopic(name).addAllConfigs(shown);
-        return ProtoJson.of(answer);
+        return answer;
     }
 
     private static String source(ConfigValue value) {

@@ -66,8 +66,7 @@ public final class DemoCommand extends Subcommand {
                 return clean ? ExitStatus.OK.code() : ExitStatus.FAILURE.code();
             }
         } catch (Console.OutputClosed e) {
-            throw new CommandFailure(
-                    ExitStatus.FAILURE, "IO_ERROR", "standard output was closed before anything was checked", "");
+            throw CommandFailure.ioError("standard output was closed before anything was checked", "");
         } catch (IOException | RuntimeException e) {
             if (interrupted.get()) {
                 // The shutdown hook killed the nodes, which caused this failure. The signal sets the exit code.

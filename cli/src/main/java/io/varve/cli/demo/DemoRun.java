@@ -3,7 +3,6 @@ package io.varve.cli.demo;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
-import io.varve.cli.ExitStatus;
 import io.varve.cli.Units;
 import io.varve.cli.local.TemporaryCluster;
 import io.varve.client.NewTopic;
@@ -112,9 +111,7 @@ final class DemoRun {
                             Units.grouped(Math.max(1, Math.round(perSecond)))));
             Load load = new Load(() -> Load.producer(client), TOPIC, values, perSecond, ledger, pauses);
             read.start(TOPIC);
-            Thread thread = new Thread(load, "demo-load");
-            thread.setDaemon(true);
-            thread.start();
+            Thread.ofPlatform().daemon().name("demo-load").start(load);
             killAndRestart(load);
             return topicId;
         }
@@ -186,9 +183,7 @@ final class DemoRun {
         long deadline = System.nanoTime() + limit.toNanos();
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - deadline > 0) {
-                throw new CommandFailure(
-                        ExitStatus.UNAVAILABLE,
-                        "REQUEST_TIMED_OUT",
+                throw CommandFailure.timedOut(
                         "timed out after " + Units.span(limit.toMillis()) + " while waiting until " + what,
                         "see the nodes' logs in " + cluster.root());
             }

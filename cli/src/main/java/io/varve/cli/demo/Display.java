@@ -10,7 +10,6 @@ final class Display {
     private static final long REDRAW_NANOS = 100_000_000;
     private static final long PLAIN_NANOS = 2_000_000_000;
     private static final int BAR_CHARACTERS = 24;
-    private static final String ERASE = "\r\u001b[K";
 
     private final Console console;
     private final long began = System.nanoTime();
@@ -46,8 +45,7 @@ final class Display {
                         span(pauses.longestMillis()));
         if (console.showsProgress()) {
             int full = (int) ((long) BAR_CHARACTERS * ledger.acknowledgedCount() / Math.max(1, ledger.records()));
-            console.err().print(ERASE + "[" + "#".repeat(full) + "-".repeat(BAR_CHARACTERS - full) + "]  " + text);
-            console.err().flush();
+            console.redraw("[" + "#".repeat(full) + "-".repeat(BAR_CHARACTERS - full) + "]  " + text);
             drawn = true;
         } else {
             event(text);
@@ -57,8 +55,7 @@ final class Display {
     /** Erases the progress bar. */
     void clear() {
         if (drawn) {
-            console.err().print(ERASE);
-            console.err().flush();
+            console.redraw("");
             drawn = false;
         }
     }

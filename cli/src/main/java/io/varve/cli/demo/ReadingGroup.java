@@ -44,9 +44,7 @@ final class ReadingGroup {
         for (ObservedRecords seen : observed) {
             Reader reader = new Reader(cluster.consume(topic, NAME), seen);
             readers.add(reader);
-            Thread thread = new Thread(reader, "demo-reader-" + readers.size());
-            thread.setDaemon(true);
-            thread.start();
+            Thread.ofPlatform().daemon().name("demo-reader-" + readers.size()).start(reader);
         }
     }
 

@@ -91,10 +91,6 @@ final class SentRecords {
         return firstFailure.get();
     }
 
-    int acknowledgedCount(int partition) {
-        return byPartition.get(partition);
-    }
-
     /** Returns the partition with the most acknowledged records. */
     int busiestPartition() {
         int busiest = 0;

@@ -4,7 +4,6 @@ package io.varve.cli.group;
 import static io.varve.proto.v1.GroupServiceGrpc.getDeleteGroupsMethod;
 
 import io.varve.cli.Confirmation;
-import io.varve.cli.ItemFailures;
 import io.varve.cli.ReportCommand;
 import io.varve.proto.v1.DeleteGroupResult;
 import io.varve.proto.v1.DeleteGroupsRequest;
@@ -39,13 +38,7 @@ final class GroupDelete extends ReportCommand {
         }
         var request = DeleteGroupsRequest.newBuilder().addAllGroups(names);
         DeleteGroupsResponse answer = connect().call(getDeleteGroupsMethod(), request.build());
-        ItemFailures failures = new ItemFailures();
-        StringBuilder text = new StringBuilder();
-        for (DeleteGroupResult result : answer.getResultsList()) {
-            if (failures.note(result.hasError(), result.getError())) {
-                text.append("deleted " + result.getGroup() + "\n");
-            }
-        }
-        return finish(failures, answer, text);
+        return printLines(
+                answer, answer.getResultsList(), DeleteGroupResult::getError, one -> "deleted " + one.getGroup());
     }
 }

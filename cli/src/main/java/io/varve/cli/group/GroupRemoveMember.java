@@ -4,7 +4,6 @@ package io.varve.cli.group;
 import static io.varve.proto.v1.GroupServiceGrpc.getRemoveMembersMethod;
 
 import io.varve.cli.Confirmation;
-import io.varve.cli.ItemFailures;
 import io.varve.cli.ReportCommand;
 import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.RemoveMemberResult;
@@ -49,16 +48,10 @@ final class GroupRemoveMember extends ReportCommand {
             return declined();
         }
         RemoveMembersResponse answer = connect().call(getRemoveMembersMethod(), Requests.removeMembers(group, members));
-        ItemFailures failures = new ItemFailures();
-        StringBuilder text = new StringBuilder();
-        for (RemoveMemberResult result : answer.getResultsList()) {
-            if (failures.note(result.hasError(), result.getError())) {
-                text.append("removed " + result.getMember() + "\n");
-            }
-        }
         if (answer.getResultsCount() == 0 && !output.json()) {
             println("group " + group + " has no members");
         }
-        return finish(failures, answer, text);
+        return printLines(
+                answer, answer.getResultsList(), RemoveMemberResult::getError, one -> "removed " + one.getMember());
     }
 }

@@ -10,7 +10,6 @@ import io.varve.proto.v1.GroupState;
 import io.varve.proto.v1.PartitionName;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -20,7 +19,7 @@ final class GroupReport {
     private GroupReport() {}
 
     static String word(GroupState state) {
-        return state.name().replaceFirst("^GROUP_STATE_", "").toLowerCase(Locale.ROOT);
+        return Table.word(state, "GROUP_STATE_");
     }
 
     private static String head(GroupDescription group) {

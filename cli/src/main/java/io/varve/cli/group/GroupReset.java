@@ -48,7 +48,6 @@ final class GroupReset extends ReportCommand {
     @Option(
             names = {"-t", "--topic"},
             paramLabel = "TOPIC[:PARTITION]",
-            converter = PartitionName.Converter.class,
             description = "The topic or partition to reset. May be repeated (default: every topic in which the"
                     + " group has committed offsets).")
     private List<PartitionName> names = List.of();
@@ -87,19 +86,11 @@ final class GroupReset extends ReportCommand {
                         encoding.charset(),
                         group,
                         this::note));
+            } else {
+                OffsetReset position = ResetPosition.parse(to, Instant.now()).build();
+                targets(connect()).forEach(name -> request.addResets(ResetPosition.of(name, position)));
             }
-            OffsetReset position = to.startsWith(FILE)
-                    ? OffsetReset.getDefaultInstance()
-                    : ResetPosition.parse(to, Instant.now()).build();
-            AdminCalls calls = connect();
-            if (!to.startsWith(FILE)) {
-                targets(calls).forEach(name -> {
-                    OffsetReset.Builder one = position.toBuilder().setTopic(name.topic());
-                    name.partition().ifPresent(one::setPartition);
-                    request.addResets(one);
-                });
-            }
-            ResetOffsetsResponse answer = calls.call(getResetOffsetsMethod(), request.build());
+            ResetOffsetsResponse answer = connect().call(getResetOffsetsMethod(), request.build());
             noteAdjusted(request.getResetsList(), answer);
             return show(answer);
         } catch (IllegalArgumentException e) {

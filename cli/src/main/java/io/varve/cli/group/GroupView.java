@@ -4,12 +4,10 @@ package io.varve.cli.group;
 import static io.varve.proto.v1.GroupServiceGrpc.getDescribeGroupsMethod;
 
 import io.varve.cli.AdminCalls;
-import io.varve.cli.ItemFailures;
 import io.varve.cli.ReportCommand;
 import io.varve.proto.v1.DescribeGroupsRequest;
 import io.varve.proto.v1.DescribeGroupsResponse;
 import io.varve.proto.v1.GroupDescription;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import picocli.CommandLine.Parameters;
@@ -22,16 +20,9 @@ abstract class GroupView extends ReportCommand {
     int show(AdminCalls calls, Function<GroupDescription, String> report) {
         var request = DescribeGroupsRequest.newBuilder().addAllGroups(names).setIncludeLag(true);
         DescribeGroupsResponse answer = calls.call(getDescribeGroupsMethod(), request.build());
-        ItemFailures failures = new ItemFailures();
-        List<String> reports = new ArrayList<>();
-        for (GroupDescription group : answer.getGroupsList()) {
-            if (failures.note(group.hasError(), group.getError())) {
-                reports.add(report.apply(group));
-            }
-        }
         if (answer.getGroupsList().stream().anyMatch(group -> !group.hasError() && group.getOffsetsCount() == 0)) {
             calls.noteFiltered("topic");
         }
-        return finish(failures, answer, String.join("\n", reports));
+        return printReports(answer, answer.getGroupsList(), GroupDescription::getError, report);
     }
 }

@@ -2,6 +2,7 @@
 package io.varve.cli.group;
 
 import io.varve.cli.ItemFailures;
+import io.varve.cli.PartitionName;
 import io.varve.cli.Table;
 import io.varve.cli.records.Position;
 import io.varve.proto.v1.OffsetReset;
@@ -19,14 +20,19 @@ public final class ResetPosition {
         if (text.matches("[+-]\\d[\\d_,]*")) {
             return reset.setShift(Long.parseLong(text.replaceAll("[_,]", "")));
         }
-        Position position = Position.parse(text, now);
-        if (position instanceof Position.Offset offset) {
-            return reset.setOffset(offset.offset());
-        }
-        if (position instanceof Position.Time time) {
-            return reset.setTimestampMs(time.instant().toEpochMilli());
-        }
-        return position instanceof Position.End ? reset.setEnd(true) : reset.setBeginning(true);
+        return switch (Position.parse(text, now)) {
+            case Position.Beginning _ -> reset.setBeginning(true);
+            case Position.End _ -> reset.setEnd(true);
+            case Position.Offset(long offset) -> reset.setOffset(offset);
+            case Position.Time(Instant instant) -> reset.setTimestampMs(instant.toEpochMilli());
+        };
+    }
+
+    /** Returns the reset of a topic or a partition to the position. */
+    public static OffsetReset of(PartitionName target, OffsetReset position) {
+        OffsetReset.Builder reset = position.toBuilder().setTopic(target.topic());
+        target.partition().ifPresent(reset::setPartition);
+        return reset.build();
     }
 
     /** Returns the table of the partitions that were or would be reset, or an empty text if all have failed. */

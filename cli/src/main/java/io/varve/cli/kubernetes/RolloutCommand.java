@@ -95,30 +95,32 @@ final class RolloutCommand extends Subcommand {
         for (int nodeId = 1; nodeId <= set.replicas(); nodeId++) {
             pods.add(api.pod(name, nodeId));
         }
-        RolloutPlan.Step step = new RolloutPlan(set, pods, allowDowntime, Instant.now()).next(this::clusterState);
-        if (step instanceof RolloutPlan.Wait wait) {
-            log("waiting: " + wait.reason());
-        } else if (step instanceof RolloutPlan.Delete delete) {
-            api.delete(delete.pod());
-            log("replacing " + delete.pod().name() + ", which is not running");
-        } else if (step instanceof RolloutPlan.Evict evict) {
-            api.evict(evict.pod());
-            log("replacing " + evict.pod().name());
-        } else if (step instanceof RolloutPlan.Drain drain) {
-            try (VarveClient client = connection.client(console())) {
-                AdminMessages.of(client)
-                        .call(
-                                getSetNodeDutyMethod(),
-                                Requests.setNodeDuty(drain.pod().nodeId(), NodeDuty.NODE_DUTY_FOLLOW))
-                        .join();
+        switch (new RolloutPlan(set, pods, allowDowntime, Instant.now()).next(this::clusterState)) {
+            case RolloutPlan.Wait(String reason) -> log("waiting: " + reason);
+            case RolloutPlan.Delete(Pod pod) -> {
+                api.delete(pod);
+                log("replacing " + pod.name() + ", which is not running");
             }
-            log("draining " + drain.pod().name() + ", so that slow nodes rejoin the ISRs that need them");
-        } else {
-            completedGeneration = set.generation();
-            if (readyFile != null) {
-                Files.writeString(readyFile, set.revision());
+            case RolloutPlan.Evict(Pod pod) -> {
+                api.evict(pod);
+                log("replacing " + pod.name());
             }
-            log("all pods are ready and have revision " + set.revision());
+            case RolloutPlan.Drain(Pod pod) -> {
+                try (VarveClient client = connection.client(console())) {
+                    var request = Requests.setNodeDuty(pod.nodeId(), NodeDuty.NODE_DUTY_FOLLOW);
+                    AdminMessages.of(client)
+                            .call(getSetNodeDutyMethod(), request)
+                            .join();
+                }
+                log("draining " + pod.name() + ", so that slow nodes rejoin the ISRs that need them");
+            }
+            case RolloutPlan.Complete _ -> {
+                completedGeneration = set.generation();
+                if (readyFile != null) {
+                    Files.writeString(readyFile, set.revision());
+                }
+                log("all pods are ready and have revision " + set.revision());
+            }
         }
     }
 

@@ -3,7 +3,6 @@ package io.varve.cli.local;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
-import io.varve.cli.ExitStatus;
 import io.varve.cli.Units;
 import io.varve.cli.WholeFile;
 import java.io.IOException;
@@ -60,7 +59,7 @@ final class ClusterStart {
                                 + NodeFile.mirrorSettings(local.root())
                                 + security.settings());
             }
-            state = state.with(LocalNode.stopped(node.id(), node.portBase()));
+            state = state.with(node.stopped());
             for (OptionalListener listener : NodeFile.listeners(config)) {
                 noteIfTaken(node, listener);
             }
@@ -158,9 +157,7 @@ final class ClusterStart {
             if (!waited.isEmpty() && System.nanoTime() - deadline > 0) {
                 LocalNode late = waited.get(0);
                 progress.clear();
-                throw new CommandFailure(
-                        ExitStatus.UNAVAILABLE,
-                        "REQUEST_TIMED_OUT",
+                throw CommandFailure.timedOut(
                         "node " + late.id() + " (process " + late.pid() + ") is running, but was not ready within "
                                 + Units.span(timeout.toMillis()) + NodeState.problems(late, security),
                         "the node is still starting, so run varve local up again to keep waiting, and raise VARVE_TIMEOUT to wait longer; its"

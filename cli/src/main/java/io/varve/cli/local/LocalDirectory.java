@@ -85,7 +85,7 @@ final class LocalDirectory {
             LocalState written = JSON.readValue(Files.readAllBytes(file), LocalState.class);
             return Optional.of(written.withoutForeignProcesses(node -> node.worksIn(nodeDirectory(node.id()))));
         } catch (IOException e) {
-            throw failure(
+            throw CommandFailure.ioError(
                     "cannot read " + file + ": " + reasonOf(e),
                     "check that this directory was created by varve local up");
         }
@@ -97,19 +97,20 @@ final class LocalDirectory {
                     root.resolve("local.json"),
                     JSON.writerWithDefaultPrettyPrinter().writeValueAsString(state));
         } catch (IOException e) {
-            throw failure("cannot write to " + root + ": " + reasonOf(e), "choose another directory with --dir");
+            throw CommandFailure.ioError(
+                    "cannot write to " + root + ": " + reasonOf(e), "choose another directory with --dir");
         }
     }
 
     synchronized void create(int id) {
         if (discarded) {
-            throw failure("the cluster in " + root + " was deleted", "");
+            throw CommandFailure.ioError("the cluster in " + root + " was deleted", "");
         }
         try {
             Files.createDirectories(nodeDirectory(id));
             Files.createDirectories(remoteStore());
         } catch (IOException e) {
-            throw failure(
+            throw CommandFailure.ioError(
                     "cannot create the directory " + nodeDirectory(id) + ": " + reasonOf(e),
                     "choose another directory with --dir");
         }
@@ -135,7 +136,8 @@ final class LocalDirectory {
             }
             return channel;
         } catch (IOException e) {
-            throw failure("cannot lock " + root + ": " + reasonOf(e), "choose another directory with --dir");
+            throw CommandFailure.ioError(
+                    "cannot lock " + root + ": " + reasonOf(e), "choose another directory with --dir");
         }
     }
 
@@ -155,7 +157,7 @@ final class LocalDirectory {
                 }
             }
         } catch (IOException e) {
-            throw failure("cannot delete " + root + ": " + reasonOf(e), "");
+            throw CommandFailure.ioError("cannot delete " + root + ": " + reasonOf(e), "");
         }
     }
 
@@ -165,7 +167,7 @@ final class LocalDirectory {
         try {
             deleteTree(root);
         } catch (IOException e) {
-            throw failure("cannot delete " + root + ": " + reasonOf(e), "delete the directory yourself");
+            throw CommandFailure.ioError("cannot delete " + root + ": " + reasonOf(e), "delete the directory yourself");
         }
     }
 
@@ -206,10 +208,6 @@ final class LocalDirectory {
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
-    }
-
-    private static CommandFailure failure(String message, String hint) {
-        return new CommandFailure(ExitStatus.FAILURE, "IO_ERROR", message, hint);
     }
 
     private static String reasonOf(IOException e) {

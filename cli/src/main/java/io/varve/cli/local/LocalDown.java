@@ -64,10 +64,7 @@ final class LocalDown extends Subcommand {
             try (WaitIndicator wait = WaitIndicator.of(console(), "the nodes to stop", limit)) {
                 new NodeStop(local, console()).stop(state.nodes(), wait, !wipe);
             }
-            for (LocalNode node : state.nodes()) {
-                state = state.with(LocalNode.stopped(node.id(), node.portBase()));
-            }
-            local.save(state);
+            local.save(state.stopped());
             if (wipe) {
                 local.wipe();
                 new LocalSecurity(local).deleteProfile(new Profiles(console()));

@@ -24,6 +24,10 @@ record LocalNode(
         return new LocalNode(id, portBase, 0, 0);
     }
 
+    LocalNode stopped() {
+        return stopped(id, portBase);
+    }
+
     LocalNode startedAs(ProcessStat process) {
         return new LocalNode(id, portBase, process.pid(), process.startTicks());
     }

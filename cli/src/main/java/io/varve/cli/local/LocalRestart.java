@@ -35,7 +35,7 @@ public final class LocalRestart {
             try (WaitIndicator wait = WaitIndicator.of(console, "node " + id + " to stop", NodeStop.LIMIT)) {
                 new NodeStop(local, console).stop(List.of(node), wait, false);
             }
-            LocalNode stopped = LocalNode.stopped(id, node.portBase());
+            LocalNode stopped = node.stopped();
             LocalState state = local.state().orElseThrow().with(stopped);
             local.save(state);
             new ClusterStart(state, local, NodeLauncher.ofThisCommand(), console).run(stopped, LocalUp.LIMIT);

@@ -12,6 +12,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -70,13 +71,15 @@ record LocalState(
     }
 
     LocalState with(LocalNode changed) {
-        return new LocalState(
-                clusterId,
-                nodes.stream()
-                        .map(node -> node.id() == changed.id() ? changed : node)
-                        .toList(),
-                directory,
-                firstNodes);
+        return map(node -> node.id() == changed.id() ? changed : node);
+    }
+
+    LocalState stopped() {
+        return map(LocalNode::stopped);
+    }
+
+    private LocalState map(UnaryOperator<LocalNode> change) {
+        return new LocalState(clusterId, nodes.stream().map(change).toList(), directory, firstNodes);
     }
 
     LocalState in(Path path) {
@@ -85,15 +88,7 @@ record LocalState(
 
     /** Returns a copy in which nodes count as stopped if their process belongs to another directory. */
     LocalState withoutForeignProcesses(Predicate<LocalNode> own) {
-        return new LocalState(
-                clusterId,
-                nodes.stream()
-                        .map(node -> node.isAlive() && !own.test(node)
-                                ? LocalNode.stopped(node.id(), node.portBase())
-                                : node)
-                        .toList(),
-                directory,
-                firstNodes);
+        return map(node -> node.isAlive() && !own.test(node) ? node.stopped() : node);
     }
 
     /** Returns the voters of the metadata quorum: the first 1, 3 or 5 nodes. */

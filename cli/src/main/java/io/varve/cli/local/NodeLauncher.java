@@ -69,7 +69,7 @@ final class NodeLauncher {
                     List.of(launcher, "node", "format", "--config", config.toString(), "--cluster-id", clusterId);
             return new Formatting(node, children.start(processBuilder(command, node, config, log)), log, logged);
         } catch (IOException e) {
-            throw new CommandFailure(ExitStatus.FAILURE, "IO_ERROR", "cannot run " + launcher + ": " + e, "");
+            throw CommandFailure.ioError("cannot run " + launcher + ": " + e, "");
         }
     }
 
@@ -104,7 +104,7 @@ final class NodeLauncher {
                     .orElseThrow(() -> failure("node " + node.id() + " did not start", log, logged, 1));
             return new Started(node.startedAs(stat), process, log, logged);
         } catch (IOException e) {
-            throw new CommandFailure(ExitStatus.FAILURE, "IO_ERROR", "cannot run " + launcher + ": " + e, "");
+            throw CommandFailure.ioError("cannot run " + launcher + ": " + e, "");
         }
     }
 

@@ -3,7 +3,6 @@ package io.varve.cli.local;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
-import io.varve.cli.ExitStatus;
 import io.varve.cli.Units;
 import io.varve.cli.WaitIndicator;
 import java.time.Duration;
@@ -53,9 +52,7 @@ final class NodeStop {
             }
             if (!stopping.isEmpty() && wait.elapsed().compareTo(wait.limit()) > 0) {
                 LocalNode late = stopping.get(0);
-                throw new CommandFailure(
-                        ExitStatus.UNAVAILABLE,
-                        "REQUEST_TIMED_OUT",
+                throw CommandFailure.timedOut(
                         "node " + late.id() + " (process " + late.pid() + ") did not stop within "
                                 + Units.span(wait.limit().toMillis()),
                         "see the node's log, " + local.log(late.id()) + ", or stop it with kill -9 " + late.pid()

@@ -2,7 +2,6 @@
 package io.varve.cli.local;
 
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ExitStatus;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -30,9 +29,7 @@ final class PortCheck {
         try {
             return new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
         } catch (IOException e) {
-            throw new CommandFailure(
-                    ExitStatus.CONFLICT,
-                    "ADDRESS_IN_USE",
+            throw CommandFailure.addressInUse(
                     "port " + port + " is in use"
                             + PortOwner.of(port)
                                     .map(owner -> " by " + owner.name())
@@ -51,18 +48,14 @@ final class PortCheck {
                                 other.clusterId() != null && other.clusterId().equals(state.clusterId()))
                         .isPresent());
         if (twin.isPresent()) {
-            return new CommandFailure(
-                    ExitStatus.CONFLICT,
-                    "ADDRESS_IN_USE",
+            return CommandFailure.addressInUse(
                     "the cluster in " + twin.get() + " is running, and the one in " + local.root()
                             + " is a copy of it or its"
                             + " original: both use the same ports, so only one of them can run at a time",
                     "stop the running cluster with varve local down --dir " + twin.get()
                             + ", or create an empty one with varve local up --dir DIR --port-base PORT");
         }
-        return new CommandFailure(
-                ExitStatus.CONFLICT,
-                "ADDRESS_IN_USE",
+        return CommandFailure.addressInUse(
                 "the " + what + " is in use by " + owner.map(PortOwner::name).orElse("another process"),
                 "stop that process, or use other ports: varve local up --dir DIR --port-base PORT");
     }

@@ -38,21 +38,19 @@ record PortOwner(long pid, String command) {
         if (sockets.isEmpty()) {
             return Optional.empty();
         }
-        try (DirectoryStream<Path> processes = Files.newDirectoryStream(PROC, "[0-9]*")) {
-            for (Path process : processes) {
-                if (holdsOneOf(process, sockets)) {
-                    return Optional.of(
-                            new PortOwner(Long.parseLong(process.getFileName().toString()), commandOf(process)));
-                }
-            }
-        } catch (IOException e) {
-            return Optional.empty();
-        }
-        return Optional.empty();
+        return ProcessHandle.allProcesses()
+                .map(ProcessHandle::pid)
+                .filter(pid -> holdsOneOf(process(pid), sockets))
+                .findFirst()
+                .map(pid -> new PortOwner(pid, commandOf(process(pid))));
     }
 
     static boolean isListening(long pid, int port) {
-        return holdsOneOf(PROC.resolve(String.valueOf(pid)), listeningSockets(port));
+        return holdsOneOf(process(pid), listeningSockets(port));
+    }
+
+    private static Path process(long pid) {
+        return PROC.resolve(String.valueOf(pid));
     }
 
     private static Set<String> listeningSockets(int port) {
@@ -70,7 +68,7 @@ record PortOwner(long pid, String command) {
     /** Returns the directory of this process's local cluster, or empty if it is not a local node. */
     Optional<Path> localCluster() {
         try {
-            Path node = PROC.resolve(String.valueOf(pid)).resolve("cwd").toRealPath();
+            Path node = process(pid).resolve("cwd").toRealPath();
             return Optional.ofNullable(node.getParent()).filter(path -> Files.exists(path.resolve("local.json")));
         } catch (IOException e) {
             return Optional.empty();

@@ -3,7 +3,6 @@ package io.varve.cli.local;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
-import io.varve.cli.ExitStatus;
 import io.varve.cli.Units;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -63,11 +62,8 @@ public final class TemporaryCluster implements AutoCloseable {
                 return state;
             }
         }
-        throw new CommandFailure(
-                ExitStatus.CONFLICT,
-                "ADDRESS_IN_USE",
-                "found no free ports between " + FIRST_PORT + " and " + LAST_PORT + " for " + nodes + " nodes",
-                "");
+        throw CommandFailure.addressInUse(
+                "found no free ports between " + FIRST_PORT + " and " + LAST_PORT + " for " + nodes + " nodes", "");
     }
 
     public Path root() {
@@ -144,10 +140,6 @@ public final class TemporaryCluster implements AutoCloseable {
         return NodeState.of(node(id), new LocalSecurity(local)) == NodeState.READY;
     }
 
-    public boolean isAlive(int id) {
-        return node(id).isAlive();
-    }
-
     /** Sends SIGTERM to all nodes, and waits until they have exited. */
     public void stop(Duration timeout) {
         for (LocalNode node : state.nodes()) {
@@ -159,9 +151,7 @@ public final class TemporaryCluster implements AutoCloseable {
                 () -> state.nodes().stream().noneMatch(LocalNode::isAlive),
                 timeout,
                 "the nodes did not stop within " + Units.seconds(timeout.toMillis() / 1e3));
-        for (LocalNode node : state.nodes()) {
-            state = state.with(LocalNode.stopped(node.id(), node.portBase()));
-        }
+        state = state.stopped();
         local.save(state);
     }
 
@@ -211,11 +201,7 @@ public final class TemporaryCluster implements AutoCloseable {
         long deadline = System.nanoTime() + limit.toNanos();
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - deadline > 0) {
-                throw new CommandFailure(
-                        ExitStatus.UNAVAILABLE,
-                        "REQUEST_TIMED_OUT",
-                        late,
-                        "see the cluster's files in " + local.root());
+                throw CommandFailure.timedOut(late, "see the cluster's files in " + local.root());
             }
             LockSupport.parkNanos(TICK_NANOS);
         }

@@ -7,7 +7,6 @@ import io.varve.cli.AdminCalls;
 import io.varve.cli.Confirmation;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ReportCommand;
-import io.varve.cli.WaitIndicator;
 import io.varve.proto.v1.DemoteTopicsRequest;
 import io.varve.proto.v1.DemoteTopicsResponse;
 import java.io.IOException;
@@ -56,11 +55,10 @@ final class MirrorDemote extends ReportCommand {
         if (!confirmation.given(console(), plan)) {
             return declined();
         }
-        DemoteTopicsResponse response;
-        try (WaitIndicator wait = calls.waitFor(undo ? "the response" : "open transactions to end")) {
-            response = wait.join(calls.messages()
-                    .call(getDemoteTopicsMethod(), request.setPreview(false).build()));
-        }
+        DemoteTopicsResponse response = calls.join(
+                undo ? "the response" : "open transactions to end",
+                calls.messages()
+                        .call(getDemoteTopicsMethod(), request.setPreview(false).build()));
         print(
                 response,
                 () -> "made " + MirrorReport.named(response.getTopicsList(), "topic")

@@ -8,7 +8,6 @@ import io.varve.cli.CommandFailure;
 import io.varve.cli.Confirmation;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Table;
-import io.varve.cli.WaitIndicator;
 import io.varve.cli.schema.AdoptionNote;
 import io.varve.proto.v1.MirrorFinding;
 import io.varve.proto.v1.MirrorTopicDescription;
@@ -109,10 +108,9 @@ final class MirrorPromote extends LinkCommand {
                         "After this promotion, retention may delete unread records, and state that was not copied stays missing.")) {
             return declined();
         }
-        PromoteMirrorResponse promoted;
-        try (WaitIndicator wait = calls.waitFor(force ? "the promotion" : "the last records and committed offsets")) {
-            promoted = wait.join(calls.messages().call(getPromoteMirrorMethod(), request));
-        }
+        PromoteMirrorResponse promoted = calls.join(
+                force ? "the promotion" : "the last records and committed offsets",
+                calls.messages().call(getPromoteMirrorMethod(), request));
         print(promoted, () -> render(promoted, shown));
         if (group.isEmpty()) {
             AdoptionNote.print(

@@ -11,7 +11,6 @@ import io.varve.proto.v1.MirrorTopicDescription;
 import io.varve.proto.v1.MirrorTopicState;
 import io.varve.proto.v1.PromoteMirrorResponse;
 import java.util.List;
-import java.util.Locale;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -95,8 +94,7 @@ final class MirrorReport {
         for (MirrorTopicDescription topic : topics) {
             boolean hasProgress = FirstCopy.isCopying(topic) && topic.getLag() >= 0;
             boolean isPromoted = topic.getState() == MirrorTopicState.MIRROR_TOPIC_STATE_PROMOTED;
-            String state =
-                    topic.getState().name().replace("MIRROR_TOPIC_STATE_", "").toLowerCase(Locale.ROOT);
+            String state = Table.word(topic.getState(), "MIRROR_TOPIC_STATE_");
             table.row(
                     Table.printable(topic.getName()),
                     topic.getPauseReason().isEmpty() ? state : state + " (" + topic.getPauseReason() + ")",

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.mqtt;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.MessageOrBuilder;
 import io.varve.cli.ItemFailures;
 import io.varve.cli.Progress;
@@ -30,8 +31,8 @@ abstract class MqttSubcommand extends ReportCommand {
         try (Progress progress = names.size() > DELETIONS_PER_CALL
                 ? Progress.of(console(), "deleting", names.size())
                 : Progress.none()) {
-            for (int from = 0; from < names.size(); from += DELETIONS_PER_CALL) {
-                results.addAll(call.apply(names.subList(from, Math.min(names.size(), from + DELETIONS_PER_CALL))));
+            for (List<String> part : Lists.partition(names, DELETIONS_PER_CALL)) {
+                results.addAll(call.apply(part));
                 progress.stepTo(results.size());
             }
         }
@@ -40,13 +41,6 @@ abstract class MqttSubcommand extends ReportCommand {
 
     /** Prints the results of deletions, and returns the exit code. */
     int finishDeletions(MessageOrBuilder answer, List<MqttDeletion> results) {
-        ItemFailures failures = new ItemFailures();
-        StringBuilder text = new StringBuilder();
-        for (MqttDeletion result : results) {
-            if (failures.note(result.hasError(), result.getError())) {
-                text.append("deleted " + MqttReport.word(result.getName()) + "\n");
-            }
-        }
-        return finish(failures, answer, text);
+        return printLines(answer, results, MqttDeletion::getError, one -> "deleted " + MqttReport.word(one.getName()));
     }
 }

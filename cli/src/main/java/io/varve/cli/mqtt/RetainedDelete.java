@@ -6,7 +6,6 @@ import static io.varve.proto.v1.MqttServiceGrpc.getDeleteMqttRetainedMethod;
 import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Confirmation;
-import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
 import io.varve.client.internal.messages.Pages;
 import io.varve.proto.MqttFilters;
@@ -71,9 +70,7 @@ final class RetainedDelete extends MqttSubcommand {
             throw Failures.of(found.getErrors(0));
         }
         if (found.getMessagesCount() == 0) {
-            throw new CommandFailure(
-                    ExitStatus.NOT_FOUND,
-                    "RESOURCE_NOT_FOUND",
+            throw CommandFailure.notFound(
                     "no retained message matches " + MqttReport.word(filter) + ", so nothing was deleted",
                     "list the retained messages with varve mqtt retained list");
         }

@@ -3,14 +3,12 @@ package io.varve.cli.partition;
 
 import static io.varve.proto.v1.ClusterServiceGrpc.getElectLeadersMethod;
 
-import io.varve.cli.CommandFailure;
 import io.varve.cli.PartitionName;
 import io.varve.cli.ReportCommand;
 import io.varve.client.TopicPartition;
 import io.varve.proto.v1.ElectLeadersRequest;
 import io.varve.proto.v1.ElectLeadersResponse;
 import io.varve.proto.v1.ElectionType;
-import io.varve.proto.v1.PartitionElection;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -27,7 +25,6 @@ final class ElectPreferred extends ReportCommand {
     @Parameters(
             paramLabel = "TOPIC:PARTITION",
             arity = "0..*",
-            converter = PartitionName.Converter.class,
             description = "The partitions, such as orders:0. Required unless --all is given.")
     private List<PartitionName> names = List.of();
 
@@ -36,17 +33,13 @@ final class ElectPreferred extends ReportCommand {
 
     @Override
     protected int run() {
-        if (all == !names.isEmpty()) {
-            throw CommandFailure.usage(
-                    "elect-preferred needs partitions or --all" + (all ? ", and not both" : ""),
-                    "list the candidates with varve partition list --not-preferred");
-        }
+        PartitionName.requireEither(
+                names, all, "elect-preferred", "list the candidates with varve partition list --not-preferred");
         ElectLeadersRequest.Builder request =
                 ElectLeadersRequest.newBuilder().setType(ElectionType.ELECTION_TYPE_PREFERRED);
         for (PartitionName name : names) {
             TopicPartition partition = name.single();
-            request.addPartitions(
-                    PartitionElection.newBuilder().setTopic(partition.topic()).setPartition(partition.partition()));
+            request.addPartitionsBuilder().setTopic(partition.topic()).setPartition(partition.partition());
         }
         ElectLeadersResponse answer = connect().call(getElectLeadersMethod(), request.build());
         if (answer.getResultsCount() == 0 && !output.json()) {

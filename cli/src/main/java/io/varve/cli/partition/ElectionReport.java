@@ -7,10 +7,10 @@ import io.varve.cli.OutputOptions;
 import io.varve.cli.Table;
 import io.varve.proto.v1.ElectLeadersResponse;
 import io.varve.proto.v1.ElectionResult;
+import io.varve.proto.v1.ErrorReason;
 
 /** Prints the results of leader elections. Stateless. */
 final class ElectionReport {
-    private static final String NOT_NEEDED = "ERROR_REASON_ELECTION_NOT_NEEDED";
 
     private ElectionReport() {}
 
@@ -19,8 +19,7 @@ final class ElectionReport {
         ItemFailures failures = new ItemFailures();
         Table table = new Table("TOPIC", ">PARTITION", ">LEADER", ">EPOCH", "STATUS");
         for (ElectionResult result : answer.getResultsList()) {
-            boolean unneeded =
-                    result.hasError() && result.getError().getReason().name().equals(NOT_NEEDED);
+            boolean unneeded = result.getError().getReason() == ErrorReason.ERROR_REASON_ELECTION_NOT_NEEDED;
             if (failures.note(result.hasError() && !unneeded, result.getError())) {
                 table.row(
                         result.getTopic(),

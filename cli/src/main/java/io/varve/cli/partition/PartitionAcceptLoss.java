@@ -51,10 +51,7 @@ final class PartitionAcceptLoss extends ReportCommand {
     @Mixin
     private Confirmation confirmation = new Confirmation();
 
-    @Parameters(
-            paramLabel = "TOPIC/PARTITION",
-            converter = PartitionName.Converter.class,
-            description = "The partition.")
+    @Parameters(paramLabel = "TOPIC/PARTITION", description = "The partition.")
     private PartitionName name = PartitionName.parse("");
 
     @Option(names = "--dry-run", description = "Only show what would be lost.")

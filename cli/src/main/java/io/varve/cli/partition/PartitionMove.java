@@ -28,11 +28,7 @@ final class PartitionMove extends ClientCommand {
     @Mixin
     private ThrottleOption throttle = new ThrottleOption();
 
-    @Parameters(
-            paramLabel = "TOPIC:PARTITION",
-            arity = "1..*",
-            converter = PartitionName.Converter.class,
-            description = "The partitions, such as orders:0.")
+    @Parameters(paramLabel = "TOPIC:PARTITION", arity = "1..*", description = "The partitions, such as orders:0.")
     private List<PartitionName> names = List.of();
 
     @Option(

@@ -4,6 +4,7 @@ package io.varve.cli.partition;
 import static io.varve.proto.v1.RecoveryServiceGrpc.getPlanRecoveryMethod;
 import static io.varve.proto.v1.RecoveryServiceGrpc.getRecoverPartitionsMethod;
 
+import com.google.common.collect.Lists;
 import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Confirmation;
@@ -28,7 +29,6 @@ import io.varve.proto.v1.RecoveryPlan;
 import io.varve.proto.v1.RecoveryReplica;
 import io.varve.proto.v1.RecoveryResult;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -60,7 +60,6 @@ final class PartitionRecover extends ReportCommand {
     @Parameters(
             paramLabel = "TOPIC[/PARTITION]",
             arity = "0..1",
-            converter = PartitionName.Converter.class,
             description = "A partition, or a topic for all of its offline partitions.")
     private @Nullable PartitionName name;
 
@@ -224,11 +223,8 @@ final class PartitionRecover extends ReportCommand {
     }
 
     private <I, R> List<R> inBatches(List<I> items, Function<List<I>, List<R>> call) {
-        List<R> results = new ArrayList<>();
-        for (int first = 0; first < items.size(); first += BATCH) {
-            List<I> batch = items.subList(first, Math.min(items.size(), first + BATCH));
-            results.addAll(call.apply(batch));
-        }
-        return results;
+        return Lists.partition(items, BATCH).stream()
+                .flatMap(batch -> call.apply(batch).stream())
+                .toList();
     }
 }

@@ -9,7 +9,6 @@ import io.varve.proto.v1.PartitionListing;
 import io.varve.proto.v1.PartitionTiers;
 import io.varve.proto.v1.ReplicaSession;
 import io.varve.proto.v1.ReplicaState;
-import java.util.Locale;
 import java.util.stream.Collectors;
 
 /** Formats the replication state of one partition. Stateless. */
@@ -100,11 +99,7 @@ final class StateReport {
         return replica.getSession() == ReplicaSession.REPLICA_SESSION_UNSPECIFIED
                         || replica.getSession() == ReplicaSession.REPLICA_SESSION_LEADER
                 ? "-"
-                : replica.getSession()
-                        .name()
-                        .replace("REPLICA_SESSION_", "")
-                        .toLowerCase(Locale.ROOT)
-                        .replace('_', '-');
+                : Table.word(replica.getSession(), "REPLICA_SESSION_");
     }
 
     private static String epochs(LeaderView view) {

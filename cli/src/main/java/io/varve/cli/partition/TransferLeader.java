@@ -9,7 +9,6 @@ import io.varve.client.TopicPartition;
 import io.varve.proto.v1.ElectLeadersRequest;
 import io.varve.proto.v1.ElectLeadersResponse;
 import io.varve.proto.v1.ElectionType;
-import io.varve.proto.v1.PartitionElection;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -20,11 +19,7 @@ import picocli.CommandLine.Parameters;
         description = {"Transfer leadership to another in-sync replica.", "No records are lost."},
         footer = {"  varve partition transfer-leader orders:0 --to 2"})
 final class TransferLeader extends ReportCommand {
-    @Parameters(
-            paramLabel = "TOPIC:PARTITION",
-            arity = "1..*",
-            converter = PartitionName.Converter.class,
-            description = "The partitions, such as orders:0.")
+    @Parameters(paramLabel = "TOPIC:PARTITION", arity = "1..*", description = "The partitions, such as orders:0.")
     private List<PartitionName> names = List.of();
 
     @Option(
@@ -40,10 +35,10 @@ final class TransferLeader extends ReportCommand {
                 ElectLeadersRequest.newBuilder().setType(ElectionType.ELECTION_TYPE_TRANSFER);
         for (PartitionName name : names) {
             TopicPartition partition = name.single();
-            request.addPartitions(PartitionElection.newBuilder()
+            request.addPartitionsBuilder()
                     .setTopic(partition.topic())
                     .setPartition(partition.partition())
-                    .setTarget(target));
+                    .setTarget(target);
         }
         ElectLeadersResponse answer = connect().call(getElectLeadersMethod(), request.build());
         return ElectionReport.print(answer, output, console());

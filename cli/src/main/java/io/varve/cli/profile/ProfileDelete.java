@@ -23,12 +23,11 @@ final class ProfileDelete extends Subcommand {
 
     @Override
     public Integer call() throws IOException {
-        if (confirmation.given(console(), "This deletes the profile " + name + ".")) {
-            new Profiles(console()).delete(name);
-            println("deleted " + name);
-        } else {
-            println("nothing was done");
+        if (!confirmation.given(console(), "This deletes the profile " + name + ".")) {
+            return declined();
         }
+        new Profiles(console()).delete(name);
+        println("deleted " + name);
         return ExitStatus.OK.code();
     }
 }

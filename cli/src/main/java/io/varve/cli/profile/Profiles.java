@@ -5,7 +5,6 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
-import io.varve.cli.ExitStatus;
 import io.varve.cli.InputFile;
 import io.varve.cli.WholeFile;
 import java.io.IOException;
@@ -74,11 +73,7 @@ public final class Profiles {
     }
 
     private static CommandFailure missing(String name) {
-        return new CommandFailure(
-                ExitStatus.NOT_FOUND,
-                "RESOURCE_NOT_FOUND",
-                "there is no profile " + name,
-                "list the profiles with varve profile list");
+        return CommandFailure.notFound("there is no profile " + name, "list the profiles with varve profile list");
     }
 
     public List<String> names() throws IOException {

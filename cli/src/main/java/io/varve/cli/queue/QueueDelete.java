@@ -4,7 +4,6 @@ package io.varve.cli.queue;
 import static io.varve.proto.v1.QueueServiceGrpc.getDeleteQueuesMethod;
 
 import io.varve.cli.Confirmation;
-import io.varve.cli.ItemFailures;
 import io.varve.cli.ReportCommand;
 import io.varve.proto.AclWords;
 import io.varve.proto.v1.DeleteQueueResult;
@@ -59,13 +58,10 @@ final class QueueDelete extends ReportCommand {
                 .addAllTopics(topics)
                 .build();
         DeleteQueuesResponse answer = connect().call(getDeleteQueuesMethod(), request);
-        ItemFailures failures = new ItemFailures();
-        StringBuilder text = new StringBuilder();
-        for (DeleteQueueResult result : answer.getResultsList()) {
-            if (failures.note(result.hasError(), result.getError())) {
-                text.append("deleted " + part + AclWords.shell(result.getQueue()) + "\n");
-            }
-        }
-        return finish(failures, answer, text);
+        return printLines(
+                answer,
+                answer.getResultsList(),
+                DeleteQueueResult::getError,
+                one -> "deleted " + part + AclWords.shell(one.getQueue()));
     }
 }

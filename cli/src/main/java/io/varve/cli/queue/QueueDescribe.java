@@ -5,13 +5,11 @@ import static io.varve.proto.v1.QueueServiceGrpc.getDescribeQueuesMethod;
 
 import io.varve.cli.AdminCalls;
 import io.varve.cli.Failures;
-import io.varve.cli.ItemFailures;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.WatchOptions;
 import io.varve.proto.v1.DescribeQueuesRequest;
 import io.varve.proto.v1.DescribeQueuesResponse;
 import io.varve.proto.v1.QueueDescription;
-import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -63,17 +61,13 @@ final class QueueDescribe extends ReportCommand {
     }
 
     private int show(DescribeQueuesResponse answer) {
-        ItemFailures failures = new ItemFailures();
-        List<String> reports = new ArrayList<>();
-        for (QueueDescription queue : answer.getQueuesList()) {
-            if (failures.note(queue.hasError(), queue.getError())) {
-                reports.add(QueueReport.describe(queue)
-                        + (configs ? "\n" + QueueReport.configs(queue.getConfigsList()) : ""));
-            }
-        }
         if (answer.getQueuesList().stream().anyMatch(queue -> !queue.hasError() && queue.getPartitionsCount() == 0)) {
             connect().noteFiltered("topic");
         }
-        return finish(failures, answer, String.join("\n", reports));
+        return printReports(answer, answer.getQueuesList(), QueueDescription::getError, this::report);
+    }
+
+    private String report(QueueDescription queue) {
+        return QueueReport.describe(queue) + (configs ? "\n" + QueueReport.configs(queue.getConfigsList()) : "");
     }
 }

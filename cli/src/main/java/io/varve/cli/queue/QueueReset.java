@@ -43,7 +43,6 @@ final class QueueReset extends ReportCommand {
     @Option(
             names = {"-t", "--topic"},
             paramLabel = "TOPIC[:PARTITION]",
-            converter = PartitionName.Converter.class,
             description = "The topic or partition to reset. May be repeated (default: every topic of the queue).")
     private List<PartitionName> targets = List.of();
 
@@ -72,9 +71,7 @@ final class QueueReset extends ReportCommand {
                 ResetQueueRequest.newBuilder().setQueue(name).setDryRun(!execute);
         AdminCalls calls = connect();
         for (PartitionName target : targets.isEmpty() ? topics(QueueDescribe.describe(calls, name)) : targets) {
-            OffsetReset.Builder one = position.toBuilder().setTopic(target.topic());
-            target.partition().ifPresent(one::setPartition);
-            request.addResets(one);
+            request.addResets(ResetPosition.of(target, position));
         }
         return show(calls.call(getResetQueueMethod(), request.build()));
     }

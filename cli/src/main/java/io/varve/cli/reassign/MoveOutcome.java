@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.reassign;
 
+import io.varve.cli.NodeIds;
 import io.varve.proto.v1.PartitionListing;
 import io.varve.proto.v1.PartitionReassignment;
 import io.varve.proto.v1.ReassignmentResult;
@@ -55,8 +56,8 @@ record MoveOutcome(List<PartitionReassignment> requested, List<ReassignmentResul
                 .filter(move ->
                         !move.getReplicasList().equals(replicas.getOrDefault(name(move), move.getReplicasList())))
                 .map(move -> name(move) + " has the replicas "
-                        + PlanReport.nodes(replicas.getOrDefault(name(move), List.of())) + " instead of "
-                        + PlanReport.nodes(move.getReplicasList()))
+                        + NodeIds.text(replicas.getOrDefault(name(move), List.of())) + " instead of "
+                        + NodeIds.text(move.getReplicasList()))
                 .toList();
     }
 

@@ -4,6 +4,7 @@ package io.varve.cli.reassign;
 import static io.varve.proto.v1.PlacementServiceGrpc.getAlterReassignmentsMethod;
 import static io.varve.proto.v1.PlacementServiceGrpc.getListReassignmentsMethod;
 
+import com.google.common.collect.Lists;
 import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
@@ -72,9 +73,9 @@ public final class Moves {
     public List<ReassignmentResult> begin(
             List<PartitionReassignment> moves, long bytesPerSecond, ItemFailures failures) {
         List<ReassignmentResult> results = new ArrayList<>();
-        for (int from = 0; from < moves.size(); from += MAX_PER_REQUEST) {
+        for (List<PartitionReassignment> part : Lists.partition(moves, MAX_PER_REQUEST)) {
             AlterReassignmentsRequest request = AlterReassignmentsRequest.newBuilder()
-                    .addAllPartitions(moves.subList(from, Math.min(moves.size(), from + MAX_PER_REQUEST)))
+                    .addAllPartitions(part)
                     .setBytesPerSecond(bytesPerSecond)
                     .setKeepPins(keepsPins)
                     .build();

@@ -4,12 +4,12 @@ package io.varve.cli.reassign;
 import static io.varve.proto.v1.PlacementServiceGrpc.getPinPartitionsMethod;
 
 import io.varve.cli.AdminCalls;
+import io.varve.cli.NodeIds;
 import io.varve.cli.PartitionName;
 import io.varve.cli.Table;
 import io.varve.proto.v1.PinPartitionsRequest;
 import io.varve.proto.v1.PinnedPartitions;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /** Sets and lists partition pins. Stateless. */
 final class Pins {
@@ -40,9 +40,7 @@ final class Pins {
             return "no partition is pinned\n";
         }
         Table table = new Table("TOPIC", "PINNED PARTITIONS");
-        pinned.forEach(one -> table.row(
-                one.getTopic(),
-                one.getPartitionsList().stream().map(String::valueOf).collect(Collectors.joining(","))));
+        pinned.forEach(one -> table.row(one.getTopic(), NodeIds.text(one.getPartitionsList())));
         return table.render();
     }
 }

@@ -9,7 +9,6 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.varve.cli.CommandFailure;
-import io.varve.cli.ExitStatus;
 import io.varve.cli.InputFile;
 import io.varve.proto.v1.PartitionReassignment;
 import io.varve.proto.v1.PlanReassignmentsResponse;
@@ -46,8 +45,7 @@ final class PlanFile {
         try {
             JSON.writerWithDefaultPrettyPrinter().writeValue(file.toFile(), root);
         } catch (IOException e) {
-            throw new CommandFailure(
-                    ExitStatus.FAILURE, "IO_ERROR", "cannot write " + file + ": " + e.getMessage(), "");
+            throw CommandFailure.ioError("cannot write " + file + ": " + e.getMessage(), "");
         }
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.reassign;
 
+import io.varve.cli.NodeIds;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
 import io.varve.proto.v1.Error;
@@ -28,8 +29,8 @@ final class PlanReport {
                     .forEach(move -> moves.row(
                             move.getTopic(),
                             move.getPartition(),
-                            nodes(move.getFromList()),
-                            nodes(move.getToList()),
+                            NodeIds.text(move.getFromList()),
+                            NodeIds.text(move.getToList()),
                             move.getBytes() == 0 ? "-" : Units.humanBytes(move.getBytes())));
             text.append(moves.render());
             int more = plan.getReassignmentsCount() - MAX_MOVES;
@@ -78,10 +79,6 @@ final class PlanReport {
                         : "no replicas can be moved now; see the notes above"
                 : (count == 1 ? "1 partition changes" : count + " partitions change") + ", " + Units.humanBytes(bytes)
                         + " to copy";
-    }
-
-    static String nodes(List<Integer> ids) {
-        return ids.stream().map(String::valueOf).collect(Collectors.joining(","));
     }
 
     private static String change(String before, String after) {

@@ -2,7 +2,6 @@
 package io.varve.cli.reassign;
 
 import io.varve.cli.ClientCommand;
-import io.varve.cli.CommandFailure;
 import io.varve.cli.ItemFailures;
 import io.varve.cli.PartitionName;
 import io.varve.proto.v1.PartitionReassignment;
@@ -22,7 +21,6 @@ final class ReassignCancel extends ClientCommand {
     @Parameters(
             paramLabel = "TOPIC[:PARTITION]",
             arity = "0..*",
-            converter = PartitionName.Converter.class,
             description =
                     "The partitions. A topic name selects all of its reassignments. Required unless --all is given.")
     private List<PartitionName> names = List.of();
@@ -33,11 +31,8 @@ final class ReassignCancel extends ClientCommand {
     @Override
     protected int run() {
         needs.cluster("alter");
-        if (all == !names.isEmpty()) {
-            throw CommandFailure.usage(
-                    "cancel needs partitions or --all" + (all ? ", and not both" : ""),
-                    "list the reassignments in progress with varve reassign status");
-        }
+        PartitionName.requireEither(
+                names, all, "cancel", "list the reassignments in progress with varve reassign status");
         Moves moves = new Moves(connect());
         List<PartitionReassignment> given = names.stream()
                 .filter(name -> name.partition().isPresent())

@@ -19,7 +19,6 @@ final class ReassignPin extends ClientCommand {
     @Parameters(
             paramLabel = "TOPIC[:PARTITION]",
             arity = "1..*",
-            converter = PartitionName.Converter.class,
             description = "The partitions. A topic name selects all of its partitions.")
     private List<PartitionName> names = List.of();
 

@@ -5,6 +5,7 @@ import static io.varve.proto.v1.PlacementServiceGrpc.getListReassignmentsMethod;
 
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ExitStatus;
+import io.varve.cli.NodeIds;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
@@ -74,8 +75,8 @@ final class ReassignStatus extends ReportCommand {
             table.row(
                     move.getTopic(),
                     move.getPartition(),
-                    PlanReport.nodes(move.getFromList()),
-                    PlanReport.nodes(move.getToList()),
+                    NodeIds.text(move.getFromList()),
+                    NodeIds.text(move.getToList()),
                     total == 0 ? "-" : (long) (100 * (1 - Moves.left(move) / total)) + "%",
                     Units.humanBytes(Moves.left(move)),
                     rate == 0 ? "-" : Units.humanBytes(rate) + "/s",

@@ -5,7 +5,6 @@ import static io.varve.proto.v1.PlacementServiceGrpc.getListReassignmentsMethod;
 
 import io.varve.cli.AdminCalls;
 import io.varve.cli.ClientCommand;
-import io.varve.cli.CommandFailure;
 import io.varve.cli.Confirmation;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.PartitionName;
@@ -32,7 +31,6 @@ final class ReassignUnpin extends ClientCommand {
     @Parameters(
             paramLabel = "TOPIC[:PARTITION]",
             arity = "0..*",
-            converter = PartitionName.Converter.class,
             description = "The partitions. A topic name selects all of its partitions. Required unless --all is given.")
     private List<PartitionName> names = List.of();
 
@@ -42,11 +40,8 @@ final class ReassignUnpin extends ClientCommand {
     @Override
     protected int run() throws IOException {
         needs.cluster("alter");
-        if (all == !names.isEmpty()) {
-            throw CommandFailure.usage(
-                    "unpin needs partitions or --all" + (all ? ", and not both" : ""),
-                    "list the pinned partitions with varve reassign status --pinned");
-        }
+        PartitionName.requireEither(
+                names, all, "unpin", "list the pinned partitions with varve reassign status --pinned");
         AdminCalls calls = connect();
         List<PinnedPartitions> topics = all
                 ? calls.call(getListReassignmentsMethod(), Requests.listReassignmentsAndPins(List.of()))
@@ -58,8 +53,7 @@ final class ReassignUnpin extends ClientCommand {
                 return ExitStatus.OK.code();
             }
             if (!confirmation.given(console(), "This lets healing move the partitions shown above.")) {
-                println("nothing was done");
-                return ExitStatus.OK.code();
+                return declined();
             }
         }
         println(Pins.set(calls, topics, false));

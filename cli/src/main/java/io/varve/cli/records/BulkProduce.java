@@ -169,10 +169,8 @@ final class BulkProduce {
         if (summaryPrinted.compareAndSet(false, true)) {
             Throughput throughput = Throughput.since(startNanos, acknowledged.get(), acknowledgedBytes.get());
             console.err()
-                    .println(template.topic() + ": " + Units.grouped(acknowledged.get())
-                            + (acknowledged.get() == 1 ? " record " : " records ")
-                            + (acks == Acks.NONE ? "sent" : "acknowledged")
-                            + ", " + throughput);
+                    .println(template.topic() + ": " + Units.counted(acknowledged.get(), "record") + " "
+                            + (acks == Acks.NONE ? "sent" : "acknowledged") + ", " + throughput);
         }
     }
 }

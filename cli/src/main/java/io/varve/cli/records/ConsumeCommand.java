@@ -225,32 +225,23 @@ public final class ConsumeCommand extends ClientCommand {
         } catch (InvalidFormatException e) {
             throw CommandFailure.usage(String.valueOf(e.getMessage()), formatHint());
         }
+        List<String> distinct = topics.stream().distinct().toList();
+        long most = limit == null ? Long.MAX_VALUE : limit;
         try (VarveClient client = connection.client(console(), rack)) {
             noteUnknownRack(client);
             RecordDecoder decoder = decode ? decoder(client) : null;
             printer = decoder == null ? printer : decoder.printingTo(printer);
-            if (queue.isGiven()) {
-                QueueOptions.Request work = new QueueOptions.Request(
-                        topics.stream().distinct().toList(), limit == null ? Long.MAX_VALUE : limit, follow);
+            if (queue.name().isPresent()) {
+                var work = new QueueOptions.Request(distinct, most, follow);
                 RecordProcess.Input input = decoder == null ? commandInput() : decoder.feeding(commandInput());
                 queue.run(console(), connection, client, work, printer, input);
                 return ExitStatus.OK.code();
             }
             ResumeHint resume = new ResumeHint(spec(), topics, limit);
             if (group != null) {
-                new GroupReading(
-                                console(),
-                                printer,
-                                new GroupReading.Request(
-                                        group,
-                                        topics.stream().distinct().toList(),
-                                        request.from().start(),
-                                        follow,
-                                        skipsDeleted,
-                                        limit == null ? Long.MAX_VALUE : limit,
-                                        request.view()),
-                                resume)
-                        .run(client);
+                var reading = new GroupReading.Request(
+                        group, distinct, request.from().start(), follow, skipsDeleted, most, request.view());
+                new GroupReading(console(), printer, reading, resume).run(client);
                 return ExitStatus.OK.code();
             }
             ReadPlan whole = connection.ask(console(), () -> ReadPlan.create(client, request, resumed));
@@ -262,7 +253,7 @@ public final class ConsumeCommand extends ClientCommand {
                             console(),
                             plan,
                             printer,
-                            limit == null ? Long.MAX_VALUE : limit,
+                            most,
                             () -> connection.waitFor("the remaining records", console()),
                             resume)
                     .run(client);

@@ -11,7 +11,6 @@ import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +48,10 @@ public final class DeadLetterListing {
                 new Position.End(),
                 false,
                 new LogBounds.View(Isolation.READ_UNCOMMITTED, false));
-        ReadPlan plan = withoutSkipped(connection.ask(console, () -> ReadPlan.create(client, all, Map.of())));
+        ReadPlan plan = connection
+                .ask(console, () -> ReadPlan.create(client, all, Map.of()))
+                .beginningAt((partition, range) ->
+                        Math.max(range.begin(), request.skipped().getOrDefault(partition, 0L)));
         new Reading(
                         console,
                         plan,
@@ -59,17 +61,6 @@ public final class DeadLetterListing {
                         null)
                 .run(client);
         return listed;
-    }
-
-    private ReadPlan withoutSkipped(ReadPlan plan) {
-        Map<TopicPartition, ReadPlan.Range> ranges = new LinkedHashMap<>();
-        plan.ranges().forEach((partition, range) -> {
-            long begin = Math.max(range.begin(), request.skipped().getOrDefault(partition, 0L));
-            if (begin < range.end()) {
-                ranges.put(partition, new ReadPlan.Range(begin, range.end(), range.endSoFar(), range.log()));
-            }
-        });
-        return new ReadPlan(ranges, List.of(), false, plan.isolation(), plan.times());
     }
 
     RecordPrinter printer() throws IOException {

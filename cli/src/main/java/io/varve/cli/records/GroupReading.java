@@ -98,9 +98,8 @@ final class GroupReading {
     private void finish() throws IOException {
         Reading.end(printer, console);
         console.err()
-                .println(Units.grouped(printed) + (printed == 1 ? " record, " : " records, ")
-                        + Throughput.since(startNanos, printed, printedBytes) + ", committed in group "
-                        + request.group());
+                .println(Units.counted(printed, "record") + ", " + Throughput.since(startNanos, printed, printedBytes)
+                        + ", committed in group " + request.group());
     }
 
     /** Looks up the end offsets. A mistyped topic fails here, before the consumer joins the group. */

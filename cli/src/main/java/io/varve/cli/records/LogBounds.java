@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
 
+import com.google.common.collect.Maps;
 import io.varve.client.Admin;
 import io.varve.client.Isolation;
+import io.varve.client.ListedOffset;
 import io.varve.client.Start;
 import io.varve.client.TopicDescription;
 import io.varve.client.TopicPartition;
@@ -125,19 +127,12 @@ public final class LogBounds {
 
     /** Returns the position's offset in each partition, which may be out of range. Only a time needs a request. */
     public Map<TopicPartition, Long> offsets(Position position) {
-        if (position instanceof Position.Beginning) {
-            return starts;
-        }
-        if (position instanceof Position.End) {
-            return ends;
-        }
-        if (position instanceof Position.Time time) {
-            return resolve(Start.at(time.instant()));
-        }
-        long offset = ((Position.Offset) position).offset();
-        Map<TopicPartition, Long> offsets = new LinkedHashMap<>();
-        partitions.forEach(partition -> offsets.put(partition, offset));
-        return offsets;
+        return switch (position) {
+            case Position.Beginning _ -> starts;
+            case Position.End _ -> ends;
+            case Position.Time time -> resolve(time.start());
+            case Position.Offset(long offset) -> Maps.toMap(partitions, partition -> offset);
+        };
     }
 
     private Map<TopicPartition, Long> resolve(Start position) {
@@ -145,12 +140,7 @@ public final class LogBounds {
     }
 
     private CompletableFuture<Map<TopicPartition, Long>> lookUp(Start position) {
-        Map<TopicPartition, Start> request = new LinkedHashMap<>();
-        partitions.forEach(partition -> request.put(partition, position));
-        return admin.listOffsets(request).thenApply(listed -> {
-            Map<TopicPartition, Long> offsets = new LinkedHashMap<>();
-            listed.forEach((partition, found) -> offsets.put(partition, found.offset()));
-            return offsets;
-        });
+        return admin.listOffsets(Maps.toMap(partitions, partition -> position))
+                .thenApply(listed -> Maps.transformValues(listed, ListedOffset::offset));
     }
 }

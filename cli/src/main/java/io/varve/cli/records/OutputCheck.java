@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
 
+import com.google.common.primitives.Bytes;
 import io.varve.cli.Units;
 import io.varve.client.Header;
 import java.io.IOException;
@@ -68,23 +69,10 @@ final class OutputCheck implements RecordPrinter {
             byte[] content = field.letter() == 'k' ? key : value;
             if (content == null) {
                 nulls++;
-            } else if (field.delimiters().stream().anyMatch(delimiter -> contains(content, delimiter))) {
+            } else if (field.delimiters().stream().anyMatch(delimiter -> Bytes.indexOf(content, delimiter) >= 0)) {
                 split++;
             }
         }
-    }
-
-    private static boolean contains(byte[] content, byte[] part) {
-        for (int i = 0; i <= content.length - part.length; i++) {
-            int same = 0;
-            while (same < part.length && content[i + same] == part[same]) {
-                same++;
-            }
-            if (same == part.length) {
-                return true;
-            }
-        }
-        return false;
     }
 
     @Override

@@ -24,13 +24,12 @@ public sealed interface Position {
 
     /** Converts this position to a consumer's start position. */
     default Start start() {
-        if (this instanceof Offset at) {
-            return Start.offset(at.offset());
-        }
-        if (this instanceof Time at) {
-            return Start.at(at.instant());
-        }
-        return this instanceof End ? Start.LATEST : Start.EARLIEST;
+        return switch (this) {
+            case Beginning _ -> Start.EARLIEST;
+            case End _ -> Start.LATEST;
+            case Offset(long offset) -> Start.offset(offset);
+            case Time(Instant instant) -> Start.at(instant);
+        };
     }
 
     /**
@@ -107,8 +106,8 @@ public sealed interface Position {
         return switch (digits.length()) {
             case 9, 10 -> Instant.ofEpochSecond(number);
             case 12, 13 -> Instant.ofEpochMilli(number);
-            case 15, 16 -> Instant.ofEpochMilli(-Math.floorDiv(-number, 1_000L));
-            case 18, 19 -> Instant.ofEpochMilli(-Math.floorDiv(-number, 1_000_000L));
+            case 15, 16 -> Instant.ofEpochMilli(Math.ceilDiv(number, 1_000L));
+            case 18, 19 -> Instant.ofEpochMilli(Math.ceilDiv(number, 1_000_000L));
             default -> throw new NumberFormatException(digits);
         };
     }

@@ -3,7 +3,6 @@ package io.varve.cli.records;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
-import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
 import io.varve.cli.Units;
 import io.varve.proto.AclWords;
@@ -103,9 +102,7 @@ final class QueueEnd implements BooleanSupplier {
     }
 
     private CommandFailure timeoutFailure(String queue) {
-        return new CommandFailure(
-                ExitStatus.UNAVAILABLE,
-                "REQUEST_TIMED_OUT",
+        return CommandFailure.timedOut(
                 "queue " + AclWords.shell(queue) + " has delivered no record for " + Units.span(timeout.toMillis())
                         + ", although it has not reached the end of " + String.join(", ", topics),
                 "run varve why " + AclWords.shell("queue/" + queue)

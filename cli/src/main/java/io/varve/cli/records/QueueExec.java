@@ -3,7 +3,6 @@ package io.varve.cli.records;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
-import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
 import io.varve.cli.Interruption;
 import io.varve.cli.records.QueueWork.Decision;
@@ -173,9 +172,7 @@ final class QueueExec {
         if (exitCode != RecordProcess.BROKEN_PIPE_EXIT_CODE) {
             brokenPipes.clear();
         } else if (brokenPipes.add(QueueWork.name(delivery.record())) && brokenPipes.size() >= BROKEN_PIPES_MAX) {
-            unusable = new CommandFailure(
-                    ExitStatus.FAILURE,
-                    "IO_ERROR",
+            unusable = CommandFailure.ioError(
                     "the command of --exec wrote to a closed pipe for " + BROKEN_PIPES_MAX + " records in a row",
                     "keep reading its output, or use -n to take only some records");
             stop.countDown();

@@ -71,10 +71,6 @@ final class QueueOptions {
     /** The other options of the command that apply to a worker. */
     record Request(List<String> topics, long limit, boolean follow) {}
 
-    boolean isGiven() {
-        return queue != null;
-    }
-
     Optional<String> name() {
         return Optional.ofNullable(queue);
     }

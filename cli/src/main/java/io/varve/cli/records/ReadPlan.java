@@ -11,6 +11,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.ToLongBiFunction;
 
 /**
  * The offset ranges to read. Positions are resolved once, before the first record. Immutable.
@@ -104,6 +105,18 @@ record ReadPlan(
                 request.follow(),
                 request.view().isolation(),
                 TimeRange.of(request.from(), request.to()));
+    }
+
+    /** Returns the plan with another first offset for each range, and without the ranges that are then empty. */
+    ReadPlan beginningAt(ToLongBiFunction<TopicPartition, Range> begins) {
+        Map<TopicPartition, Range> rest = new LinkedHashMap<>();
+        ranges.forEach((partition, range) -> {
+            long begin = begins.applyAsLong(partition, range);
+            if (begin < range.end()) {
+                rest.put(partition, new Range(begin, range.end(), range.endSoFar(), range.log()));
+            }
+        });
+        return new ReadPlan(rest, notices, follow, isolation, times);
     }
 
     private static List<TopicPartition> partitions(Map<String, Integer> counts, Request request) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
 
+import com.google.common.collect.Maps;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
 import io.varve.client.Admin;
@@ -34,9 +35,7 @@ final class ReadableEnds {
 
     static Map<TopicPartition, Long> of(
             Admin admin, List<TopicPartition> partitions, Isolation isolation, Consumer<String> notices) {
-        Map<TopicPartition, Start> request = new LinkedHashMap<>();
-        partitions.forEach(partition -> request.put(partition, Start.LATEST));
-        var latest = admin.listOffsets(request, isolation);
+        var latest = admin.listOffsets(Maps.toMap(partitions, partition -> Start.LATEST), isolation);
         Map<TopicPartition, PartitionDescription> readable = Map.of();
         if (!latest.handle((found, failure) -> true)
                 .completeOnTimeout(false, WAIT_SECONDS, TimeUnit.SECONDS)

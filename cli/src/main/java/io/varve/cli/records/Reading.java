@@ -3,7 +3,6 @@ package io.varve.cli.records;
 
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
-import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
 import io.varve.cli.Interruption;
 import io.varve.cli.Table;
@@ -104,8 +103,7 @@ final class Reading {
         end(printer, console);
         if (interrupted || plan.follow()) {
             console.err()
-                    .println(Units.grouped(printed)
-                            + (printed == 1 ? " record, " : " records, ")
+                    .println(Units.counted(printed, "record") + ", "
                             + Throughput.since(startNanos, printed, printedBytes));
         }
     }
@@ -249,9 +247,7 @@ final class Reading {
     }
 
     static CommandFailure timeoutFailure(TopicPartition waiting, long position, long end, Duration timeout) {
-        return new CommandFailure(
-                ExitStatus.UNAVAILABLE,
-                "REQUEST_TIMED_OUT",
+        return CommandFailure.timedOut(
                 "received no record from " + waiting + " for " + Units.span(timeout.toMillis()) + ", at offset "
                         + position + " of " + end,
                 "check the partition's leader with varve partition list " + waiting.topic()

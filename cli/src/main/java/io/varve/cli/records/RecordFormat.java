@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,11 +53,9 @@ final class RecordFormat {
     /** @throws InvalidFormatException if the format is invalid */
     static RecordFormat parse(String format) {
         return new RecordFormat(FormatToken.parse(format).stream()
-                .map(token -> {
-                    if (token instanceof FormatToken.Literal literal) {
-                        return (Piece) (from, to) -> to.write(literal.bytes());
-                    }
-                    return piece((FormatToken.Field) token);
+                .map(token -> switch (token) {
+                    case FormatToken.Literal(byte[] bytes) -> (Piece) (from, to) -> to.write(bytes);
+                    case FormatToken.Field field -> piece(field);
                 })
                 .toList());
     }
@@ -107,25 +106,16 @@ final class RecordFormat {
     }
 
     private static Piece bytes(FormatToken.Field field, Bytes bytes) {
-        return switch (field.modifier()) {
-            case "" ->
-                (from, to) -> {
-                    byte[] content = bytes.of(from);
-                    if (content != null) {
-                        to.write(content);
-                    }
-                };
-            case "hex" -> encoded(bytes, HexFormat.of()::formatHex);
-            case "base64" -> encoded(bytes, Base64.getEncoder()::encodeToString);
+        UnaryOperator<byte[]> encoding = switch (field.modifier()) {
+            case "" -> UnaryOperator.identity();
+            case "hex" -> content -> utf8(HexFormat.of().formatHex(content));
+            case "base64" -> Base64.getEncoder()::encode;
             default -> throw new InvalidFormatException(field.text() + ": only {hex} and {base64} are valid here");
         };
-    }
-
-    private static Piece encoded(Bytes bytes, java.util.function.Function<byte[], String> encoding) {
         return (from, to) -> {
             byte[] content = bytes.of(from);
             if (content != null) {
-                to.write(utf8(encoding.apply(content)));
+                to.write(encoding.apply(content));
             }
         };
     }

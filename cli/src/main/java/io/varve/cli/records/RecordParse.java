@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
 
+import com.google.common.primitives.Bytes;
 import io.varve.client.Header;
 import java.io.EOFException;
 import java.io.IOException;
@@ -107,8 +108,7 @@ final class RecordParse {
 
     /** Detects a terminator in a field, so that a line without its delimiter does not swallow the next. Such keys need a length (%K). */
     private boolean containsTerminator(byte[] content) {
-        String bytes = new String(content, StandardCharsets.ISO_8859_1);
-        return format.ends().stream().anyMatch(end -> bytes.contains(new String(end, StandardCharsets.ISO_8859_1)));
+        return format.ends().stream().anyMatch(end -> Bytes.indexOf(content, end) >= 0);
     }
 
     private void set(FormatToken.Field field, byte @Nullable [] content) throws IOException {

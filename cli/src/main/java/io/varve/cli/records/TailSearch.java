@@ -11,9 +11,7 @@ import io.varve.client.errors.CorruptRecordException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Finds the offset at which the last N records of a partition begin. Compaction and transactions leave gaps in the offsets, so the search reads
@@ -37,20 +35,12 @@ final class TailSearch {
 
     /** Returns a copy of the plan that starts with the last {@code wanted} records of each partition. */
     static ReadPlan narrow(VarveClient client, ReadPlan plan, int wanted, Duration timeout) {
-        Map<TopicPartition, ReadPlan.Range> ranges = new LinkedHashMap<>();
         try (Consumer<byte[], byte[]> consumer = client.consumer()
                 .isolation(plan.isolation())
                 .onOutOfRange(OutOfRange.FAIL)
                 .build()) {
-            TailSearch search = new TailSearch(consumer, plan.times(), wanted, timeout);
-            plan.ranges().forEach((partition, range) -> {
-                long begin = search.begin(partition, range);
-                if (begin < range.end()) {
-                    ranges.put(partition, new ReadPlan.Range(begin, range.end(), range.endSoFar(), range.log()));
-                }
-            });
+            return plan.beginningAt(new TailSearch(consumer, plan.times(), wanted, timeout)::begin);
         }
-        return new ReadPlan(ranges, plan.notices(), plan.follow(), plan.isolation(), plan.times());
     }
 
     private long begin(TopicPartition partition, ReadPlan.Range range) {

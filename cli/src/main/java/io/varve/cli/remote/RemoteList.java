@@ -11,7 +11,6 @@ import io.varve.proto.v1.ListRemotePrefixesRequest;
 import io.varve.proto.v1.ListRemotePrefixesResponse;
 import io.varve.proto.v1.RemotePrefixDescription;
 import io.varve.proto.v1.RemotePrefixState;
-import java.util.Locale;
 import picocli.CommandLine.Command;
 
 @Command(
@@ -65,8 +64,7 @@ final class RemoteList extends ReportCommand {
     }
 
     private static String state(RemotePrefixDescription prefix) {
-        String state =
-                prefix.getState().name().replace("REMOTE_PREFIX_STATE_", "").toLowerCase(Locale.ROOT);
+        String state = Table.word(prefix.getState(), "REMOTE_PREFIX_STATE_");
         return prefix.getState() == RemotePrefixState.REMOTE_PREFIX_STATE_UNOWNED && prefix.getDeletedMs() > 0
                 ? state + ", deleted"
                 : state;

@@ -4,6 +4,7 @@ package io.varve.cli.remote;
 import static io.varve.proto.v1.ConfigServiceGrpc.getDescribeTopicConfigsMethod;
 import static io.varve.proto.v1.TopicServiceGrpc.getListTopicsMethod;
 
+import com.google.common.collect.Lists;
 import io.varve.cli.AdminCalls;
 import io.varve.cli.Confirmation;
 import io.varve.cli.ExitStatus;
@@ -11,9 +12,9 @@ import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
 import io.varve.cli.Units;
 import io.varve.cli.config.ConfigChangeRequest;
+import io.varve.client.internal.messages.Requests;
 import io.varve.proto.v1.AlterTopicConfigsResponse;
 import io.varve.proto.v1.ConfigValue;
-import io.varve.proto.v1.DescribeTopicConfigsRequest;
 import io.varve.proto.v1.TopicConfigs;
 import io.varve.proto.v1.TopicListing;
 import java.io.IOException;
@@ -48,11 +49,10 @@ final class RemoteRelease extends ReportCommand {
         List<String> held = new ArrayList<>();
         boolean isPartial = false;
         Table table = new Table("TOPIC", "CLEANUP.POLICY", "RETENTION.MS", "RETENTION.BYTES");
-        for (int from = 0; from < names.size(); from += TOPICS_PER_CALL) {
-            var request = DescribeTopicConfigsRequest.newBuilder()
-                    .addAllTopics(names.subList(from, Math.min(names.size(), from + TOPICS_PER_CALL)));
+        for (List<String> part : Lists.partition(names, TOPICS_PER_CALL)) {
+            var request = Requests.describeTopicConfigs(part);
             for (TopicConfigs topic :
-                    calls.call(getDescribeTopicConfigsMethod(), request.build()).getTopicsList()) {
+                    calls.call(getDescribeTopicConfigsMethod(), request).getTopicsList()) {
                 if (topic.hasError()) {
                     isPartial = true;
                     console()

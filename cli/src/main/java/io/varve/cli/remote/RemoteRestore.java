@@ -26,7 +26,6 @@ import io.varve.proto.v1.TopicRestorePlan;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
@@ -238,7 +237,7 @@ final class RemoteRestore extends ReportCommand {
                     Units.humanBytes(topic.getSizeBytes()),
                     topic.getGroups(),
                     RemoteCommand.when(topic.getRestorePointMs()),
-                    topic.getState().name().replace("RESTORE_STATE_", "").toLowerCase(Locale.ROOT));
+                    Table.word(topic.getState(), "RESTORE_STATE_"));
         }
         return (plan.getTopicsCount() == 0 ? "" : table.render())
                 + summary

@@ -3,7 +3,6 @@ package io.varve.cli.topic;
 
 import static io.varve.proto.v1.TopicServiceGrpc.getDescribeTopicsMethod;
 
-import io.varve.cli.ItemFailures;
 import io.varve.cli.NodeIds;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
@@ -36,14 +35,8 @@ final class TopicDescribe extends ReportCommand {
     protected int run() {
         var request = DescribeTopicsRequest.newBuilder().addAllNames(names);
         DescribeTopicsResponse response = connect().call(getDescribeTopicsMethod(), request.build());
-        ItemFailures failures = new ItemFailures();
-        List<String> reports = new ArrayList<>();
-        for (TopicDescription topic : response.getTopicsList()) {
-            if (failures.note(topic.hasError(), topic.getError())) {
-                reports.add(render(topic, allConfigs));
-            }
-        }
-        return finish(failures, response, String.join("\n", reports));
+        return printReports(
+                response, response.getTopicsList(), TopicDescription::getError, topic -> render(topic, allConfigs));
     }
 
     static String render(TopicDescription topic, boolean allConfigs) {

@@ -40,7 +40,6 @@ final class TopicTrim extends ReportCommand {
     @Parameters(
             paramLabel = "TOPIC[:PARTITION]",
             arity = "1..*",
-            converter = PartitionName.Converter.class,
             description = "The partitions. A topic name selects all of its partitions.")
     private List<PartitionName> names = List.of();
 

@@ -50,7 +50,6 @@ final class TransactionAbort extends ClientCommand {
     @Option(
             names = {"-p", "--partition"},
             paramLabel = "TOPIC:PARTITION",
-            converter = PartitionName.Converter.class,
             description = "The partition of a hanging transaction.")
     private @Nullable PartitionName partition;
 

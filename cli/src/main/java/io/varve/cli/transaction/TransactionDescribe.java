@@ -3,12 +3,10 @@ package io.varve.cli.transaction;
 
 import static io.varve.proto.v1.TransactionServiceGrpc.getDescribeTransactionsMethod;
 
-import io.varve.cli.ItemFailures;
 import io.varve.cli.ReportCommand;
 import io.varve.proto.v1.DescribeTransactionsRequest;
 import io.varve.proto.v1.DescribeTransactionsResponse;
 import io.varve.proto.v1.TransactionDescription;
-import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -29,13 +27,10 @@ final class TransactionDescribe extends ReportCommand {
     protected int run() {
         var request = DescribeTransactionsRequest.newBuilder().addAllTransactionalIds(ids);
         DescribeTransactionsResponse answer = connect().call(getDescribeTransactionsMethod(), request.build());
-        ItemFailures failures = new ItemFailures();
-        List<String> reports = new ArrayList<>();
-        for (TransactionDescription one : answer.getTransactionsList()) {
-            if (failures.note(one.hasError(), one.getError())) {
-                reports.add(TransactionReport.describe(one, System.currentTimeMillis()));
-            }
-        }
-        return finish(failures, answer, String.join("\n", reports));
+        return printReports(
+                answer,
+                answer.getTransactionsList(),
+                TransactionDescription::getError,
+                one -> TransactionReport.describe(one, System.currentTimeMillis()));
     }
 }

@@ -7,7 +7,6 @@ import io.varve.cli.AdminCalls;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.ItemFailures;
 import io.varve.cli.PartitionName;
-import io.varve.cli.ProtoJson;
 import io.varve.cli.ReportCommand;
 import io.varve.client.TopicPartition;
 import io.varve.client.internal.messages.Pages;
@@ -41,7 +40,6 @@ final class TransactionList extends ReportCommand {
     @Option(
             names = {"-p", "--partition"},
             paramLabel = "TOPIC:PARTITION",
-            converter = PartitionName.Converter.class,
             description =
                     "List the transactions that are open in this partition according to its leader, with their first offsets.")
     private @Nullable PartitionName partition;
@@ -69,13 +67,10 @@ final class TransactionList extends ReportCommand {
     private int listPartition(AdminCalls calls, TopicPartition only) {
         ListOpenTransactionsResponse answer =
                 calls.call(getListOpenTransactionsMethod(), Requests.listOpenTransactions(only));
-        if (output.json()) {
-            println(ProtoJson.of(answer));
-        } else {
-            PartitionTransactions found =
-                    calls.await(() -> PartitionTransactions.withIds(calls.messages(), only, answer));
-            console().print(found.table(System.currentTimeMillis()));
-        }
+        print(
+                answer,
+                () -> calls.await(() -> PartitionTransactions.withIds(calls.messages(), only, answer))
+                        .table(System.currentTimeMillis()));
         return ExitStatus.OK.code();
     }
 }

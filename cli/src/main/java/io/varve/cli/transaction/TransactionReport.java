@@ -8,7 +8,6 @@ import io.varve.proto.v1.TransactionDescription;
 import io.varve.proto.v1.TransactionPartition;
 import io.varve.proto.v1.TransactionState;
 import java.util.List;
-import java.util.Locale;
 
 /** Formats transactional ids for people. Stateless. */
 final class TransactionReport {
@@ -26,10 +25,7 @@ final class TransactionReport {
     }
 
     static String word(TransactionState state) {
-        return state.name()
-                .replaceFirst("^TRANSACTION_STATE_", "")
-                .replace('_', '-')
-                .toLowerCase(Locale.ROOT);
+        return Table.word(state, "TRANSACTION_STATE_");
     }
 
     static String list(List<TransactionDescription> ids, long nowMillis) {
