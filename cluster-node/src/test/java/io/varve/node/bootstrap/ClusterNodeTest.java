@@ -3,6 +3,7 @@ package io.varve.node.bootstrap;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
@@ -19,6 +20,7 @@ import io.varve.proto.v1.AppendRequest;
 import io.varve.proto.v1.ClusterProblem;
 import io.varve.proto.v1.DeleteTopicsRequest;
 import io.varve.proto.v1.DescribeClusterRequest;
+import io.varve.proto.v1.DescribeQuorumRequest;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.GetMetadataRequest;
 import io.varve.proto.v1.GetServerInfoRequest;
@@ -38,6 +40,7 @@ import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
+import java.net.NetworkInterface;
 import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -85,6 +88,20 @@ class ClusterNodeTest {
             assertThat(described.getPartitions(1).getHighWatermark()).isEqualTo(4);
             assertThat(described.getPartitions(1).getFlushedEndOffset()).isEqualTo(4);
             assertThat(described.getPartitions(1).getStatus()).isEqualTo("ok");
+        }
+    }
+
+    @Test
+    void shouldFormAQuorumOnAnIpv6Address() throws Exception {
+        assumeTrue(NetworkInterface.getByInetAddress(InetAddress.ofLiteral("::1")) != null, "this machine has no IPv6");
+        try (TestNode node = TestNode.start(dir, "raft.bind: '[::1]:0'")) {
+            create(node, "orders", 1);
+
+            assertThat(node.cluster()
+                            .describeQuorum(DescribeQuorumRequest.getDefaultInstance())
+                            .getMembers(0)
+                            .getAddress())
+                    .matches("\\[::1]:\\d+");
         }
     }
 

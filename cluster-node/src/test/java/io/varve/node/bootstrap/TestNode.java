@@ -154,10 +154,12 @@ final class TestNode implements AutoCloseable {
         String yaml = """
                 node.id: 1
                 storage.directories: ["%s"]
-                raft.bind: 127.0.0.1:0
                 peer.bind: 127.0.0.1:0
                 http.bind: 127.0.0.1:0
                 """.formatted(directory);
+        if (!String.join("", settings).contains("raft.bind:")) {
+            yaml += "raft.bind: 127.0.0.1:0\n";
+        }
         if (!String.join("", settings).contains("listeners:")) {
             yaml += "listeners: [{name: public, bind: \"127.0.0.1:0\"}]\n";
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.ratis;
 
+import com.google.common.net.HostAndPort;
 import io.varve.metadata.machine.MetadataMachine;
 import io.varve.metadata.ratis.RaftStartException.Kind;
 import io.varve.storage.file.DescriptorShortage;
@@ -179,7 +180,7 @@ final class RatisStart {
         return settings.initialVoters().stream()
                 .map(v -> RaftPeer.newBuilder()
                         .setId(new VoterId(v.nodeId(), v.directoryId()).peerName())
-                        .setAddress(v.host() + ":" + v.port())
+                        .setAddress(HostAndPort.fromParts(v.host(), v.port()).toString())
                         .build())
                 .toList();
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.ratis;
 
+import com.google.common.net.HostAndPort;
 import io.varve.metadata.runtime.SteadyTimer;
 import io.varve.metadata.runtime.TaskWatch;
 import java.io.IOException;
@@ -118,11 +119,9 @@ final class VoterConnections implements AutoCloseable {
     }
 
     private static boolean accepts(String address) {
-        int colon = address.lastIndexOf(':');
+        HostAndPort target = HostAndPort.fromString(address);
         try (Socket socket = new Socket()) {
-            socket.connect(
-                    new InetSocketAddress(address.substring(0, colon), Integer.parseInt(address.substring(colon + 1))),
-                    CONNECT_MILLIS);
+            socket.connect(new InetSocketAddress(target.getHost(), target.getPort()), CONNECT_MILLIS);
             return true;
         } catch (IOException e) {
             return false;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.ratis;
 
+import com.google.common.net.HostAndPort;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -111,10 +112,9 @@ final class VoterNames extends NameResolverProvider {
         }
 
         private List<EquivalentAddressGroup> addresses() throws UnknownHostException {
-            int colon = address.lastIndexOf(':');
-            int port = Integer.parseInt(address.substring(colon + 1));
-            return Arrays.stream(lookup.find(address.substring(0, colon)))
-                    .map(found -> new EquivalentAddressGroup(new InetSocketAddress(found, port)))
+            HostAndPort target = HostAndPort.fromString(address);
+            return Arrays.stream(lookup.find(target.getHost()))
+                    .map(found -> new EquivalentAddressGroup(new InetSocketAddress(found, target.getPort())))
                     .toList();
         }
 

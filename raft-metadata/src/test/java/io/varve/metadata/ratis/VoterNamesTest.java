@@ -4,6 +4,7 @@ package io.varve.metadata.ratis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.net.HostAndPort;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import org.apache.ratis.thirdparty.io.grpc.ConnectivityState;
@@ -23,7 +24,8 @@ class VoterNamesTest {
         Server server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                 .build()
                 .start();
-        ManagedChannel channel = NettyChannelBuilder.forTarget(host + ":" + server.getPort())
+        ManagedChannel channel = NettyChannelBuilder.forTarget(
+                        HostAndPort.fromParts(host, server.getPort()).toString())
                 .nameResolverFactory(new VoterNames(asked -> {
                     assertThat(asked).isEqualTo(host);
                     return new InetAddress[] {InetAddress.getLoopbackAddress()};
