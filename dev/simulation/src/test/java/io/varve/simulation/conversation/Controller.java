@@ -61,7 +61,7 @@ public final class Controller {
         return image.partition(PARTITION.topicId(), PARTITION.partition()).orElseThrow();
     }
 
-    private CommandResult apply(MetadataCommand command) {
+    public CommandResult apply(MetadataCommand command) {
         var applied = machine.apply(image, new ApplyContext(++index, TERM), command);
         image = applied.image();
         onApplied.accept(applied.result());
