@@ -34,9 +34,7 @@ public final class AttachedMain {
     private AttachedMain() {}
 
     public static void main(String[] args) {
-        Thread parent = new Thread(AttachedMain::haltAtEndOfInput, "parent");
-        parent.setDaemon(true);
-        parent.start();
+        Thread.ofPlatform().name("parent").daemon().start(AttachedMain::haltAtEndOfInput);
         CompletableFuture<Void> logging = CompletableFuture.runAsync(LoggerFactory::getILoggerFactory);
         var unused = logging.thenRunAsync(AttachedMain::preloadClasses);
         try {

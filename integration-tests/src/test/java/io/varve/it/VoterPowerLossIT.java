@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -79,7 +80,9 @@ class VoterPowerLossIT {
             Path home = v.nodeId() == STRUCK ? disk.directory() : directory;
             Path root = home.resolve("raft" + v.nodeId());
             RaftDirectory.format(root, identity, ids);
-            settings.put(v.nodeId(), new RaftSettings(identity, root, v.host(), v.port(), all, SNAPSHOT_OFTEN));
+            settings.put(
+                    v.nodeId(),
+                    new RaftSettings(identity, root, v.host(), v.port(), all, SNAPSHOT_OFTEN, Optional.empty()));
         }
     }
 

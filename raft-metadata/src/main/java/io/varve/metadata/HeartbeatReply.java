@@ -11,13 +11,4 @@ package io.varve.metadata;
  * @param refusedPartitionBytes the largest growth that the node's limit for partitions has refused since its previous heartbeat, or 0
  */
 public record HeartbeatReply(
-        long controllerEpoch, boolean fenced, boolean mayStop, long fencedIndex, long refusedPartitionBytes) {
-
-    public HeartbeatReply(long controllerEpoch, boolean fenced, boolean mayStop, long fencedIndex) {
-        this(controllerEpoch, fenced, mayStop, fencedIndex, 0);
-    }
-
-    public HeartbeatReply(long controllerEpoch, boolean fenced, boolean mayStop) {
-        this(controllerEpoch, fenced, mayStop, 0);
-    }
-}
+        long controllerEpoch, boolean fenced, boolean mayStop, long fencedIndex, long refusedPartitionBytes) {}

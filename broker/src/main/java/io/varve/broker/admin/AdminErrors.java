@@ -56,6 +56,10 @@ public final class AdminErrors {
                 Map.of("topic", name, "partition", Integer.toString(partition)));
     }
 
+    public static TopicImage requireTopic(MetadataImage image, String name) {
+        return image.topic(name).orElseThrow(() -> new BrokerException(unknownTopic(name)));
+    }
+
     /** Returns the topic, or throws a {@link BrokerException} unless it has this partition. */
     static TopicImage requirePartition(MetadataImage image, String name, int partition) {
         Optional<TopicImage> topic = image.topic(name);

@@ -47,12 +47,6 @@ public final class GroupConfigAdmin {
         this.requireNoConsumerGroup = requireNoConsumerGroup;
     }
 
-    /** Needs DESCRIBE_CONFIGS on the group. A group without configs has {@link GroupConfig#DEFAULT}. */
-    public GroupConfig describe(Caller caller, String group) {
-        caller.require(Operation.OPERATION_DESCRIBE_CONFIGS, Resource.RESOURCE_GROUP, group);
-        return context.image().get().groupConfig(group);
-    }
-
     /** Sets and unsets configs, and keeps the others. Needs ALTER_CONFIGS on the group. */
     public CompletableFuture<GroupConfig> alter(
             Caller caller, String group, Map<String, String> set, Collection<String> unset, boolean validateOnly) {

@@ -33,10 +33,7 @@ record MutationQuota(AdminContext context, Caller caller, boolean validateOnly) 
                         ? 0
                         : Math.max(1, Math.max(TopicDefaults.partitions(image, topic), topic.getAssignmentsCount())),
                 (result, expected) -> result.hasError() ? 0 : result.getPartitions(),
-                (topic, error) -> CreateTopicResult.newBuilder()
-                        .setName(topic.getName())
-                        .setError(error)
-                        .build());
+                (topic, error) -> TopicAdmin.notCreated(topic.getName(), error));
     }
 
     Authorized<List<MorePartitions>, List<CreatePartitionsResult>> extension(
@@ -49,10 +46,7 @@ record MutationQuota(AdminContext context, Caller caller, boolean validateOnly) 
                         .map(topic -> more.getPartitions() - topic.partitions().size())
                         .orElse(0),
                 (result, expected) -> result.hasError() ? 0 : expected,
-                (more, error) -> CreatePartitionsResult.newBuilder()
-                        .setName(more.getName())
-                        .setError(error)
-                        .build());
+                TopicAdmin::notExtended);
     }
 
     Authorized<List<String>, List<DeleteTopicResult>> deletion(
@@ -63,10 +57,7 @@ record MutationQuota(AdminContext context, Caller caller, boolean validateOnly) 
                         .map(topic -> topic.partitions().size())
                         .orElse(0),
                 (result, expected) -> result.hasError() ? 0 : expected,
-                (name, error) -> DeleteTopicResult.newBuilder()
-                        .setName(name)
-                        .setError(error)
-                        .build());
+                TopicAdmin::topicNotDeleted);
     }
 
     /**

@@ -17,17 +17,7 @@ import java.util.concurrent.CompletableFuture;
  * Obtains tokens of other nodes for this node's owner, so that the secret in the owner file stays worthless on other machines. Nodes already
  * trust each other to name the principal of a forwarded request. <i>Thread-safe.</i>
  */
-public final class OwnerDelegation {
-    private final Authentication authentication;
-    private final PeerCalls peers;
-    private final AuditLog audit;
-
-    public OwnerDelegation(Authentication authentication, PeerCalls peers, AuditLog audit) {
-        this.authentication = authentication;
-        this.peers = peers;
-        this.audit = audit;
-    }
-
+public record OwnerDelegation(Authentication authentication, PeerCalls peers, AuditLog audit) {
     public CompletableFuture<DelegateOwnerResponse> delegate(Caller caller, DelegateOwnerRequest request) {
         caller.authorize(request);
         // A delegated token that bought the next one would never expire.

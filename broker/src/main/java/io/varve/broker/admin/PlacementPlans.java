@@ -45,11 +45,7 @@ record PlacementPlans(LeaderQueries leaders, Executor calls) {
     }
 
     private static Goal goal(MetadataImage image, PlanReassignmentsRequest request) {
-        for (String topic : request.getTopicsList()) {
-            if (image.topic(topic).isEmpty()) {
-                throw new BrokerException(AdminErrors.unknownTopic(topic));
-            }
-        }
+        request.getTopicsList().forEach(topic -> AdminErrors.requireTopic(image, topic));
         for (int node : request.getLeavingNodesList()) {
             AdminErrors.requireNode(image, node, ", so no replicas can be moved off it");
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.admin;
 
+import com.google.common.collect.Lists;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.inspection.LeaderQueries;
@@ -87,8 +88,7 @@ record Reassignments(LeaderQueries leaders) {
         }
         Set<PartitionToMove> selected = new LinkedHashSet<>();
         for (PinnedPartitions one : request.getTopicsList()) {
-            TopicImage topic = image.topic(one.getTopic())
-                    .orElseThrow(() -> new BrokerException(AdminErrors.unknownTopic(one.getTopic())));
+            TopicImage topic = AdminErrors.requireTopic(image, one.getTopic());
             List<Integer> numbers = one.getPartitionsCount() > 0
                     ? one.getPartitionsList()
                     : topic.partitions().stream().map(PartitionImage::partition).toList();
@@ -106,12 +106,9 @@ record Reassignments(LeaderQueries leaders) {
     }
 
     static CompletableFuture<?> submitInParts(Controller controller, List<PartitionToMove> changes) {
-        CompletableFuture<?> done = CompletableFuture.completedFuture(null);
-        for (int from = 0; from < changes.size(); from += MAX_PARTITIONS) {
-            var part = new AlterReassignments(changes.subList(from, Math.min(changes.size(), from + MAX_PARTITIONS)));
-            done = done.thenCompose(earlier -> controller.alterReassignments(part));
-        }
-        return done;
+        return Futures.inOrder(
+                Lists.partition(changes, MAX_PARTITIONS),
+                part -> controller.alterReassignments(new AlterReassignments(part)));
     }
 
     /** The metadata machine refuses a reassignment to the replicas that a partition has. As in Kafka, the client gets a success. */
@@ -128,11 +125,7 @@ record Reassignments(LeaderQueries leaders) {
     }
 
     CompletableFuture<ListReassignmentsResponse> list(MetadataImage image, ListReassignmentsRequest request) {
-        for (String name : request.getTopicsList()) {
-            if (image.topic(name).isEmpty()) {
-                throw new BrokerException(AdminErrors.unknownTopic(name));
-            }
-        }
+        request.getTopicsList().forEach(name -> AdminErrors.requireTopic(image, name));
         List<CompletableFuture<ReassignmentListing>> moving = new ArrayList<>();
         List<TopicImage> topics = image.topics().all().stream()
                 .filter(topic ->

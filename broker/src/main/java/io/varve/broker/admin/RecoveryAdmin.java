@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.admin;
 
+import com.google.common.collect.Lists;
 import io.varve.broker.error.Futures;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.Controller;
@@ -114,11 +115,8 @@ public final class RecoveryAdmin {
         }
         List<Notice> notices = request.getAll() ? notices(image).toList() : selected(image, request.getSelectorsList());
         Controller controller = context.controllerFor(caller);
-        CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
-        for (int from = 0; from < notices.size(); from += AdminErrors.MAX_ITEMS) {
-            List<Notice> part = notices.subList(from, Math.min(notices.size(), from + AdminErrors.MAX_ITEMS));
-            done = done.thenCompose(before -> controller.acknowledge(acknowledgement(part)));
-        }
+        var done = Futures.inOrder(
+                Lists.partition(notices, AdminErrors.MAX_ITEMS), part -> controller.acknowledge(acknowledgement(part)));
         return Futures.withBrokerErrors(done)
                 .thenApply(all -> AcknowledgeDataLossResponse.newBuilder()
                         .addAllNotices(describe(image, notices))

@@ -173,7 +173,7 @@ public final class TopicAdmin {
                 .build();
     }
 
-    private static CreateTopicResult notCreated(String name, Error error) {
+    static CreateTopicResult notCreated(String name, Error error) {
         return CreateTopicResult.newBuilder().setName(name).setError(error).build();
     }
 
@@ -190,7 +190,7 @@ public final class TopicAdmin {
         return new ItemBatch<>(caller, Operation.OPERATION_DELETE, deletion(caller), TopicAdmin::topicNotDeleted);
     }
 
-    private static DeleteTopicResult topicNotDeleted(String name, Error error) {
+    static DeleteTopicResult topicNotDeleted(String name, Error error) {
         return DeleteTopicResult.newBuilder().setName(name).setError(error).build();
     }
 
@@ -335,7 +335,7 @@ public final class TopicAdmin {
                 .exceptionally(failure -> notExtended(topic, BrokerException.errorOf(failure)));
     }
 
-    private static CreatePartitionsResult notExtended(MorePartitions topic, Error error) {
+    static CreatePartitionsResult notExtended(MorePartitions topic, Error error) {
         return CreatePartitionsResult.newBuilder()
                 .setName(topic.getName())
                 .setError(error)

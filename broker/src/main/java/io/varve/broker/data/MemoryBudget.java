@@ -122,10 +122,6 @@ public final class MemoryBudget {
         return (long) (limitBytes * kind.softFraction);
     }
 
-    public Kind kind() {
-        return kind;
-    }
-
     public long usedBytes() {
         return usedBytes;
     }

@@ -42,10 +42,6 @@ public final class PartitionLookup {
     private final Replicas replicas;
     private final Supplier<MetadataImage> image;
 
-    public PartitionLookup(int self, Replicas replicas, Supplier<MetadataImage> image) {
-        this(self, replicas, image, ReplicaSelector.LEADER);
-    }
-
     public PartitionLookup(int self, Replicas replicas, Supplier<MetadataImage> image, ReplicaSelector selector) {
         this.selector = selector;
         this.self = self;
@@ -110,7 +106,7 @@ public final class PartitionLookup {
     /** @throws BrokerException if the partition does not exist */
     static PartitionImage known(TopicImage topic, int partition) {
         return topic.partition(partition)
-                .orElseThrow(() -> new BrokerException(error(
+                .orElseThrow(() -> new BrokerException(Refusals.of(
                         ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION,
                         "topic %s has partitions 0 to %d, not %d"
                                 .formatted(topic.name(), topic.partitions().size() - 1, partition),
@@ -150,7 +146,7 @@ public final class PartitionLookup {
     }
 
     static Error unknownTopic(UUID id) {
-        return error(
+        return Refusals.of(
                 ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_ID,
                 "there is no topic with id " + Uuids.toText(id),
                 "refresh the metadata: the topic was deleted, and may have been recreated",
@@ -161,14 +157,10 @@ public final class PartitionLookup {
     static Error unknownTopic(String name) {
         return TopicNames.problem(name, true)
                 .map(problem -> ErrorReasons.error(ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION, problem))
-                .orElseGet(() -> error(
+                .orElseGet(() -> Refusals.of(
                         ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION,
                         "there is no topic " + name,
                         "create it with: varve topic create " + name,
                         Map.of("topic", name)));
-    }
-
-    private static Error error(ErrorReason reason, String message, String hint, Map<String, String> metadata) {
-        return Refusals.of(reason, message, hint, metadata);
     }
 }

@@ -10,20 +10,11 @@ import java.util.function.ObjLongConsumer;
 /**
  * Delays the producer ids of a client that causes the turnover of producers, until the node has room for them (P57). A producer that waits for its
  * id has sent nothing yet, so no batch times out. <i>Thread-safe.</i>
+ *
+ * @param schedule runs a task after some milliseconds
  */
-public final class ProducerIdThrottle {
+public record ProducerIdThrottle(ProducerMemory memory, InstantSource clock, ObjLongConsumer<Runnable> schedule) {
     static final long PAUSE_MILLIS = 50;
-
-    private final ProducerMemory memory;
-    private final InstantSource clock;
-    private final ObjLongConsumer<Runnable> schedule;
-
-    /** @param schedule runs a task after some milliseconds */
-    public ProducerIdThrottle(ProducerMemory memory, InstantSource clock, ObjLongConsumer<Runnable> schedule) {
-        this.memory = memory;
-        this.clock = clock;
-        this.schedule = schedule;
-    }
 
     /** Completes when there is room, or else before the caller's timeout. The leaders then refuse its batches with an error that names the cause. */
     public CompletableFuture<Void> turn(Caller caller) {

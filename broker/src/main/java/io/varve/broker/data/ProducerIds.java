@@ -39,12 +39,8 @@ public final class ProducerIds implements MetadataListener {
     /**
      * @param ids never returns the same id twice, in the whole cluster
      * @param retireIdsBelow stops this node from issuing producer ids below the given one, so that a new producer cannot pass for an old one
+     * @param turn completes when the caller may have another id
      */
-    public ProducerIds(Supplier<CompletableFuture<Long>> ids, LongConsumer retireIdsBelow) {
-        this(ids, retireIdsBelow, caller -> CompletableFuture.completedFuture(null));
-    }
-
-    /** @param turn completes when the caller may have another id */
     public ProducerIds(
             Supplier<CompletableFuture<Long>> ids,
             LongConsumer retireIdsBelow,

@@ -3,6 +3,7 @@ package io.varve.broker.error;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /** Helpers for the futures that broker operations return. */
 public final class Futures {
@@ -20,5 +21,14 @@ public final class Futures {
         return future.exceptionally(failure -> {
             throw new BrokerException(BrokerException.errorOf(failure));
         });
+    }
+
+    /** Starts the step for each item when that for the previous one has succeeded. A failure skips the remaining items. */
+    public static <T> CompletableFuture<Void> inOrder(List<T> items, Function<T, CompletableFuture<?>> step) {
+        CompletableFuture<?> done = CompletableFuture.completedFuture(null);
+        for (T item : items) {
+            done = done.thenCompose(_ -> step.apply(item));
+        }
+        return done.thenApply(_ -> null);
     }
 }

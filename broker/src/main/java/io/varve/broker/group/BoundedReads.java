@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.group;
 
+import com.google.common.collect.Lists;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -33,8 +34,7 @@ public final class BoundedReads {
         }
         List<R> results = new ArrayList<>();
         CompletableFuture<Long> counted = CompletableFuture.completedFuture(0L);
-        for (int from = 0; from < groups.size(); from += GROUPS_AT_ONCE) {
-            List<G> some = groups.subList(from, Math.min(groups.size(), from + GROUPS_AT_ONCE));
+        for (List<G> some : Lists.partition(groups, GROUPS_AT_ONCE)) {
             counted = counted.thenCompose(count -> {
                 if (count >= OFFSETS_MAX) {
                     some.forEach(group -> results.add(skipped.apply(group)));

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.group;
 
+import com.google.common.collect.Lists;
+import io.varve.broker.error.Futures;
 import io.varve.broker.group.OffsetRisk.Finding;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.v1.GroupDescription;
@@ -93,13 +95,9 @@ final class OffsetScan {
         CompletableFuture<Void> all() {
             return source.groups().thenCompose(groups -> {
                 items += groups.size();
-                CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
-                for (int from = 0; from < groups.size(); from += GROUPS_PER_CALL) {
-                    List<String> some = groups.subList(from, Math.min(groups.size(), from + GROUPS_PER_CALL));
-                    done = done.thenCompose(before -> source.describe(some))
-                            .thenAccept(described -> described.forEach(this::check));
-                }
-                return done;
+                return Futures.inOrder(
+                        Lists.partition(groups, GROUPS_PER_CALL),
+                        some -> source.describe(some).thenAccept(described -> described.forEach(this::check)));
             });
         }
 

@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.oidc;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
+import com.google.common.hash.Hashing;
 import com.nimbusds.jwt.SignedJWT;
 import io.varve.broker.oidc.OidcException.Kind;
 import io.varve.loop.BoundedPool;
-import io.varve.loop.LoopClock;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
@@ -43,17 +41,12 @@ public final class OidcProvider implements AutoCloseable {
     private final ThreadPoolExecutor threads = BoundedPool.of("oidc", THREADS, CHECKS_MAX);
     // Tokens with unknown keys wait for seconds, and must leave room for the others.
     private final Semaphore waitingForKeys = new Semaphore(CHECKS_MAX * 2 / 5);
-    private final Map<String, Integer> checksByHost = new HashMap<>(); // guarded by this
-    private int checks; // guarded by this
-
-    /** @throws IOException if the CA file cannot be used */
-    public OidcProvider(OidcSettings settings) throws IOException {
-        this(settings, LoopClock.SYSTEM::currentTimeMillis, System::nanoTime);
-    }
+    private final Multiset<String> checks = HashMultiset.create(); // by host; guarded by this
 
     /**
      * @param clock milliseconds since 1970
      * @param nanos a monotonic clock
+     * @throws IOException if the CA file cannot be used
      */
     public OidcProvider(OidcSettings settings, LongSupplier clock, LongSupplier nanos) throws IOException {
         this.settings = settings;
@@ -95,7 +88,9 @@ public final class OidcProvider implements AutoCloseable {
 
     /** @param host the client's address, whose waiting checks are bounded */
     public CompletableFuture<VerifiedToken> verifyAccessToken(String token, String host) {
-        String hash = token.length() > TOKEN_CHARS_MAX ? "" : hash(token);
+        String hash = token.length() > TOKEN_CHARS_MAX
+                ? ""
+                : Hashing.sha256().hashString(token, StandardCharsets.UTF_8).toString();
         AcceptedTokens.Entry known = accepted.find(hash);
         if (known != null && isStillValid(known)) {
             return CompletableFuture.completedFuture(known.token());
@@ -121,7 +116,7 @@ public final class OidcProvider implements AutoCloseable {
 
     /** Whether a login from this address should start now. Half of each bound is left for protocols that cannot pause. */
     public synchronized boolean hasRoom(String host) {
-        return checks < CHECKS_MAX / 2 && checksByHost.getOrDefault(host, 0) < CHECKS_OF_AN_ADDRESS_MAX / 2;
+        return checks.size() < CHECKS_MAX / 2 && checks.count(host) < CHECKS_OF_AN_ADDRESS_MAX / 2;
     }
 
     private boolean isStillValid(AcceptedTokens.Entry entry) {
@@ -207,30 +202,18 @@ public final class OidcProvider implements AutoCloseable {
     }
 
     private synchronized boolean admit(String host) {
-        if (checks >= CHECKS_MAX || checksByHost.getOrDefault(host, 0) >= CHECKS_OF_AN_ADDRESS_MAX) {
+        if (checks.size() >= CHECKS_MAX || checks.count(host) >= CHECKS_OF_AN_ADDRESS_MAX) {
             return false;
         }
-        checks++;
-        checksByHost.merge(host, 1, Integer::sum);
-        return true;
+        return checks.add(host);
     }
 
     private synchronized void release(String host) {
-        checks--;
-        checksByHost.computeIfPresent(host, (address, count) -> count == 1 ? null : count - 1);
+        checks.remove(host);
     }
 
     private static OidcException busy() {
         return new OidcException(Kind.BUSY, "too many tokens are waiting for their check: try again soon", "");
-    }
-
-    private static String hash(String token) {
-        try {
-            return HexFormat.of()
-                    .formatHex(MessageDigest.getInstance("SHA-256").digest(token.getBytes(StandardCharsets.UTF_8)));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JVM has SHA-256", e);
-        }
     }
 
     @Override

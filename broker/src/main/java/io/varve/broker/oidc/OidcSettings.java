@@ -69,28 +69,6 @@ public record OidcSettings(
                 GroupsRequirement.UNDER_DENIALS);
     }
 
-    /** With the default dialect. */
-    public OidcSettings(
-            String issuer,
-            List<String> audiences,
-            String subjectClaim,
-            String groupsClaim,
-            String principalPrefix,
-            @Nullable Path caFile,
-            String consoleClientId,
-            @Nullable Path consoleClientSecretFile) {
-        this(
-                issuer,
-                audiences,
-                subjectClaim,
-                groupsClaim,
-                principalPrefix,
-                caFile,
-                consoleClientId,
-                consoleClientSecretFile,
-                Dialect.DEFAULT);
-    }
-
     public OidcSettings {
         audiences = List.copyOf(audiences);
         if (!isSecure(URI.create(issuer))) {

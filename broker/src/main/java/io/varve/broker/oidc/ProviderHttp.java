@@ -4,7 +4,6 @@ package io.varve.broker.oidc;
 import com.nimbusds.jose.util.JSONObjectUtils;
 import io.varve.broker.error.BrokerException;
 import io.varve.record.Sizes;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -12,7 +11,7 @@ import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.ByteBuffer;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,11 +21,8 @@ import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
 import java.text.ParseException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
@@ -110,7 +106,8 @@ final class ProviderHttp {
             return CompletableFuture.failedFuture(
                     OidcException.unavailable(request.uri() + " is neither an https URL nor on loopback"));
         }
-        CompletableFuture<HttpResponse<String>> exchange = client.sendAsync(request, head -> new BoundedBody());
+        CompletableFuture<HttpResponse<String>> exchange = client.sendAsync(
+                request, BodyHandlers.limiting(BodyHandlers.ofString(StandardCharsets.UTF_8), RESPONSE_BYTES_MAX));
         // A request's own timeout ends with the response's headers, and would not cover a body that never ends.
         return exchange.copy().orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).exceptionally(failure -> {
             exchange.cancel(true);
@@ -124,6 +121,9 @@ final class ProviderHttp {
             return "there was no complete response within " + TIMEOUT.toSeconds() + " s";
         }
         String text = cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
+        if (text.startsWith("body exceeds capacity")) {
+            return "the response has more than " + Sizes.of(RESPONSE_BYTES_MAX);
+        }
         return cause instanceof SSLException ? text + " (for a private CA, set oidc.ca.file)" : text;
     }
 
@@ -133,47 +133,6 @@ final class ProviderHttp {
         } catch (ParseException e) {
             throw OidcException.unavailable(
                     response.uri() + " answered with the status " + response.statusCode() + " and no JSON object");
-        }
-    }
-
-    private static final class BoundedBody implements HttpResponse.BodySubscriber<String> {
-        private final CompletableFuture<String> body = new CompletableFuture<>();
-        private final ByteArrayOutputStream received = new ByteArrayOutputStream();
-        private Runnable cancel = () -> {};
-
-        @Override
-        public CompletionStage<String> getBody() {
-            return body;
-        }
-
-        @Override
-        public void onSubscribe(Flow.Subscription subscription) {
-            cancel = subscription::cancel;
-            subscription.request(Long.MAX_VALUE);
-        }
-
-        @Override
-        public void onNext(List<ByteBuffer> buffers) {
-            for (ByteBuffer buffer : buffers) {
-                if (received.size() + buffer.remaining() > RESPONSE_BYTES_MAX) {
-                    onError(new IOException("the response has more than " + Sizes.of(RESPONSE_BYTES_MAX)));
-                    cancel.run();
-                    return;
-                }
-                byte[] bytes = new byte[buffer.remaining()];
-                buffer.get(bytes);
-                received.writeBytes(bytes);
-            }
-        }
-
-        @Override
-        public void onError(Throwable failure) {
-            body.completeExceptionally(failure);
-        }
-
-        @Override
-        public void onComplete() {
-            body.complete(received.toString(StandardCharsets.UTF_8));
         }
     }
 }

@@ -24,10 +24,6 @@ public record AcquiredRecords(
         List<Grant.Range> ranges,
         Receipt receipt,
         int lockMillis) {
-    public int recordCount() {
-        return ranges.stream().mapToInt(Grant.Range::count).sum();
-    }
-
     /** Returns the acknowledgements that end all these locks without a failure. */
     public List<Ack> returnAll() {
         return ranges.stream()

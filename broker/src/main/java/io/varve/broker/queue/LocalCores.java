@@ -15,15 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /** Runs administrative calls for the node's cores on the queue loop. <i>Thread-safe.</i> */
-final class LocalCores implements OpenCores {
-    private final Loop loop;
-    private final LeaderCores cores;
-
-    LocalCores(Loop loop, LeaderCores cores) {
-        this.loop = loop;
-        this.cores = cores;
-    }
-
+record LocalCores(Loop loop, LeaderCores cores) implements OpenCores {
     @Override
     public CompletableFuture<Map<QueuePartition, QueueStatus>> statuses(Predicate<QueuePartition> selected) {
         return CompletableFuture.supplyAsync(() -> cores.statuses(selected), loop::post);

@@ -4,8 +4,6 @@ package io.varve.broker.security;
 import io.varve.metadata.access.AclEntry;
 import io.varve.proto.AclWords;
 import io.varve.proto.v1.AccessRule;
-import io.varve.proto.v1.Operation;
-import io.varve.proto.v1.Resource;
 
 /** Operations and resources as people read and type them. */
 public final class AclText {
@@ -17,14 +15,6 @@ public final class AclText {
     /** Truncates a name that an unauthenticated client may have sent. */
     static String shortened(String name) {
         return name.length() > LONGEST_NAME ? name.substring(0, LONGEST_NAME) + "..." : name;
-    }
-
-    public static String of(Operation operation) {
-        return AclWords.of(operation);
-    }
-
-    public static String of(Resource resource) {
-        return AclWords.of(resource);
     }
 
     /** Converts an ACL to the message that {@link AclWords} writes. */
@@ -45,8 +35,8 @@ public final class AclText {
                 .formatted(
                         rule.allows() ? "allow" : "deny",
                         rule.principal(),
-                        of(rule.operation()),
-                        of(rule.resource()),
+                        AclWords.of(rule.operation()),
+                        AclWords.of(rule.resource()),
                         rule.name(),
                         rule.isPrefix() ? "*" : "",
                         rule.host());

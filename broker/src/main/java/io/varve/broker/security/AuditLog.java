@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.security;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.Message;
 import io.varve.metadata.access.AclEntry;
+import io.varve.proto.AclWords;
 import io.varve.proto.v1.RedriveRequest;
 import io.varve.proto.v1.Resource;
 import java.time.Instant;
@@ -54,12 +54,12 @@ public final class AuditLog {
         Set<String> resources = new LinkedHashSet<>();
         new NamedResources(request.getDescriptorForType()).each(request, (resource, name) -> {
             if (resources.size() < RESOURCES_MAX) {
-                resources.add(AclText.of(resource) + ":" + AclText.shortened(name));
+                resources.add(AclWords.of(resource) + ":" + AclText.shortened(name));
             }
         });
         // A redrive authorizes this optional topic itself, so the field is not marked as a resource.
         if (request instanceof RedriveRequest redrive && !redrive.getToTopic().isEmpty()) {
-            resources.add(AclText.of(Resource.RESOURCE_TOPIC) + ":" + AclText.shortened(redrive.getToTopic()));
+            resources.add(AclWords.of(Resource.RESOURCE_TOPIC) + ":" + AclText.shortened(redrive.getToTopic()));
         }
         Map<String, Object> line = line("console-action", by);
         line.put("resources", resources);
@@ -90,8 +90,8 @@ public final class AuditLog {
 
     private static Map<String, Object> line(String event, Caller by, AccessRequest question, Optional<AclEntry> rule) {
         Map<String, Object> line = line(event, by);
-        line.put("operation", AclText.of(question.operation()));
-        line.put("resource", AclText.of(question.resource()));
+        line.put("operation", AclWords.of(question.operation()));
+        line.put("resource", AclWords.of(question.resource()));
         line.put("name", question.name());
         rule.ifPresent(decided -> line.put("rule", AclText.of(decided)));
         return line;
@@ -118,10 +118,6 @@ public final class AuditLog {
     }
 
     private void write(Map<String, Object> line) {
-        try {
-            lines.accept(JSON.writeValueAsString(line));
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("a map of strings and numbers is always valid JSON", e);
-        }
+        lines.accept(JSON.valueToTree(line).toString());
     }
 }

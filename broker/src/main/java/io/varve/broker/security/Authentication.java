@@ -44,25 +44,7 @@ public final class Authentication {
     private final AccessControl control;
     private final @Nullable SingleSignOn singleSignOn;
 
-    /** Without single sign-on. */
-    public Authentication(
-            Passwords passwords,
-            Function<List<X509Certificate>, String> certificateProblem,
-            OwnerFile owner,
-            AccessControl control) {
-        this(passwords, certificateProblem, owner, control, null);
-    }
-
     /** @param certificateProblem returns why a client's chain is not trusted, or the empty string */
-    public Authentication(
-            Passwords passwords,
-            Function<List<X509Certificate>, String> certificateProblem,
-            OwnerFile owner,
-            AccessControl control,
-            @Nullable OidcProvider provider) {
-        this(passwords, certificateProblem, owner, control, provider, CertificatePrincipals.SUBJECTS);
-    }
-
     public Authentication(
             Passwords passwords,
             Function<List<X509Certificate>, String> certificateProblem,

@@ -54,10 +54,10 @@ final class Denials {
         if (!grants.isEmpty()) {
             commands.add(AclWords.grant(who.principal(), grants));
         }
-        String operation = AclText.of(refused.operation());
+        String operation = AclWords.of(refused.operation());
         String subject = refused.resource() == Resource.RESOURCE_CLUSTER
                 ? "the cluster"
-                : AclText.of(refused.resource()) + " " + refused.name();
+                : AclWords.of(refused.resource()) + " " + refused.name();
         return Refusals.of(
                 reason(refused.resource()),
                 TokenText.named(credential) + " may not " + operation + " " + subject
@@ -71,7 +71,7 @@ final class Denials {
         // WRITE on any topic implies idempotent writes, and a producer needs it anyway.
         return request.operation() == Operation.OPERATION_IDEMPOTENT_WRITE
                 ? "write topic:TOPIC"
-                : AclText.of(request.operation()) + " " + resource(request);
+                : AclWords.of(request.operation()) + " " + resource(request);
     }
 
     private static String resource(AccessRequest request) {

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 
 /** Finds the topics and groups that a request names, by the {@code identifies} options of its fields. <i>Immutable.</i> */
 final class NamedResources {
@@ -41,9 +42,7 @@ final class NamedResources {
     }
 
     Set<Resource> kinds() {
-        Set<Resource> kinds = new TreeSet<>();
-        paths.forEach(path -> kinds.add(path.resource()));
-        return kinds;
+        return paths.stream().map(Path::resource).collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** Visits every name that is not empty. A name may be visited more than once. */

@@ -29,10 +29,6 @@ public final class OpenCalls {
 
     private record Watched(Credential proof, Consumer<String> end) {}
 
-    OpenCalls(Supplier<SecurityImage> image, LongSupplier clock) {
-        this(image, clock, proof -> "");
-    }
-
     /**
      * @param clock milliseconds since 1970
      * @param whyRefused returns why the ACLs do not admit a valid credential, or the empty string

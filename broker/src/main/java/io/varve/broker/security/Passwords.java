@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.security;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import io.varve.loop.BoundedPool;
 import io.varve.metadata.access.ClientPrincipal;
 import io.varve.metadata.access.ScramMechanism;
@@ -44,7 +46,7 @@ public final class Passwords implements AutoCloseable {
     private final AuditLog audit;
     private final LongSupplier nanos;
     private final ThreadPoolExecutor threads;
-    private final Map<String, Integer> waiting = new HashMap<>(); // guarded by this; computations by address
+    private final Multiset<String> waiting = HashMultiset.create(); // guarded by this; computations by address
     private final Map<Attempt, CompletableFuture<Optional<UserImage>>> running = new HashMap<>(); // guarded by this
     private final Semaphore sharing = new Semaphore(SHARING_MOST);
 
@@ -79,7 +81,7 @@ public final class Passwords implements AutoCloseable {
 
     /** Half of each bound is left for the logins that start at the same moment, and for protocols that cannot pause. */
     synchronized boolean hasRoom(String host) {
-        return running.size() < WAITING_MOST / 2 && waiting.getOrDefault(host, 0) < WAITING_OF_AN_ADDRESS / 2;
+        return running.size() < WAITING_MOST / 2 && waiting.count(host) < WAITING_OF_AN_ADDRESS / 2;
     }
 
     /** Returns the user if the password is correct. Completes on any thread, with {@link RejectedExecutionException} under overload. */
@@ -108,7 +110,7 @@ public final class Passwords implements AutoCloseable {
     }
 
     private synchronized CompletableFuture<Optional<UserImage>> start(Attempt attempt, String password, String host) {
-        if (waiting.getOrDefault(host, 0) >= WAITING_OF_AN_ADDRESS) {
+        if (waiting.count(host) >= WAITING_OF_AN_ADDRESS) {
             throw new RejectedExecutionException("too many password checks from " + host + " are waiting");
         }
         var verdict = CompletableFuture.supplyAsync(
@@ -121,13 +123,13 @@ public final class Passwords implements AutoCloseable {
                 },
                 threads);
         running.put(attempt, verdict);
-        waiting.merge(host, 1, Integer::sum);
+        waiting.add(host);
         return verdict;
     }
 
     private synchronized void ended(Attempt attempt, String host) {
         running.remove(attempt);
-        waiting.computeIfPresent(host, (address, count) -> count == 1 ? null : count - 1);
+        waiting.remove(host);
     }
 
     private CompletableFuture<Optional<UserImage>> join(CompletableFuture<Optional<UserImage>> shared) {

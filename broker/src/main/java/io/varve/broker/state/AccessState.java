@@ -3,7 +3,6 @@ package io.varve.broker.state;
 
 import com.google.common.collect.Lists;
 import io.varve.broker.error.BrokerException;
-import io.varve.broker.security.AclText;
 import io.varve.broker.security.AuditLog;
 import io.varve.metadata.Controller;
 import io.varve.metadata.access.AccessMode;
@@ -81,8 +80,8 @@ public final class AccessState extends MetadataKind {
                 "acl",
                 acl.allows() ? "allow" : "deny",
                 word(acl.principal()),
-                AclText.of(acl.operation()),
-                AclText.of(acl.resource()) + (acl.isPrefix() ? "-prefix:" : ":") + word(acl.name()),
+                AclWords.of(acl.operation()),
+                AclWords.of(acl.resource()) + (acl.isPrefix() ? "-prefix:" : ":") + word(acl.name()),
                 "from",
                 word(acl.host()));
     }

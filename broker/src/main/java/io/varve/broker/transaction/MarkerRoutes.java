@@ -13,18 +13,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Takes a coordinator's markers to the leaders of their partitions. <i>Thread-safe.</i> */
-public final class MarkerRoutes implements MarkerPort {
+public record MarkerRoutes(Supplier<MetadataImage> image, PeerCalls peers, MarkerWriter local) implements MarkerPort {
     private static final Duration TIMEOUT = MarkerWriter.TIMEOUT.plusSeconds(1);
-
-    private final Supplier<MetadataImage> image;
-    private final PeerCalls peers;
-    private final MarkerWriter local;
-
-    public MarkerRoutes(Supplier<MetadataImage> image, PeerCalls peers, MarkerWriter local) {
-        this.image = image;
-        this.peers = peers;
-        this.local = local;
-    }
 
     @Override
     public MarkerPort.@Nullable Leader leader(PartitionId partition) {

@@ -24,8 +24,14 @@ import java.util.function.BiFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the markers that a coordinator sends to this node (T12, T13). No method blocks. <i>Thread-safe.</i> */
-public final class MarkerWriter {
+/**
+ * Writes the markers that a coordinator sends to this node (T12, T13). No method blocks. <i>Thread-safe.</i>
+ *
+ * @param replicas returns this node's replica of a partition, or null
+ * @param nanoTime the clock of the partitions' loops
+ */
+public record MarkerWriter(
+        BiFunction<UUID, Integer, @Nullable Partition> replicas, OffsetMarkers offsets, LongSupplier nanoTime) {
     /** How long a marker may take to be committed before its coordinator is told to try again. */
     static final Duration TIMEOUT = Duration.ofSeconds(8);
 
@@ -33,21 +39,6 @@ public final class MarkerWriter {
     public interface OffsetMarkers {
         /** Completes when the marker is committed. It fails with an exception that {@link BrokerException#errorOf} knows. */
         CompletableFuture<?> write(int shard, int leaderEpoch, TransactionMarker marker, CoordinatorPosition position);
-    }
-
-    private final BiFunction<UUID, Integer, @Nullable Partition> replicas;
-    private final OffsetMarkers offsets;
-    private final LongSupplier nanoTime;
-
-    /**
-     * @param replicas returns this node's replica of a partition, or null
-     * @param nanoTime the clock of the partitions' loops
-     */
-    public MarkerWriter(
-            BiFunction<UUID, Integer, @Nullable Partition> replicas, OffsetMarkers offsets, LongSupplier nanoTime) {
-        this.replicas = replicas;
-        this.offsets = offsets;
-        this.nanoTime = nanoTime;
     }
 
     /** Completes when every marker has its result. The future does not fail. */
@@ -83,12 +74,11 @@ public final class MarkerWriter {
     }
 
     private static MarkerResult resultOf(AppendResult result) {
-        if (result instanceof AppendResult.Rejected rejected) {
-            return failed(rejected.reason(), rejected.message());
-        }
-        return result instanceof AppendResult.Indeterminate unknown
-                ? failed(unknown.reason(), unknown.message())
-                : MarkerResult.getDefaultInstance();
+        return switch (result) {
+            case AppendResult.Appended _ -> MarkerResult.getDefaultInstance();
+            case AppendResult.Rejected rejected -> failed(rejected.reason(), rejected.message());
+            case AppendResult.Indeterminate unknown -> failed(unknown.reason(), unknown.message());
+        };
     }
 
     private static MarkerResult failed(RejectReason reason, String message) {

@@ -32,22 +32,12 @@ import org.slf4j.LoggerFactory;
  * Lists and aborts the open transactions of a partition that this node leads, without their coordinators (T14). Methods throw a
  * {@link BrokerException}, or their futures fail with one. No method blocks. <i>Thread-safe.</i>
  */
-final class PartitionTransactions {
+record PartitionTransactions(
+        Supplier<MetadataImage> image,
+        BiFunction<UUID, Integer, @Nullable Partition> replicas,
+        Supplier<GroupCoordinator> groups) {
     private static final Logger LOG = LoggerFactory.getLogger(PartitionTransactions.class);
     private static final int LISTED_MAX = 1_000;
-
-    private final Supplier<MetadataImage> image;
-    private final BiFunction<UUID, Integer, @Nullable Partition> replicas;
-    private final Supplier<GroupCoordinator> groups;
-
-    PartitionTransactions(
-            Supplier<MetadataImage> image,
-            BiFunction<UUID, Integer, @Nullable Partition> replicas,
-            Supplier<GroupCoordinator> groups) {
-        this.image = image;
-        this.replicas = replicas;
-        this.groups = groups;
-    }
 
     PartitionId id(String topic, int partition) {
         return image.get()

@@ -22,17 +22,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /** Asks a producer's coordinator, on this node or another, whether it may write to a partition (T10). No method blocks. <i>Thread-safe.</i> */
-public final class WriteAdmissions {
+public record WriteAdmissions(LocalTransactions local, LeaderRouter router) {
     /** The coordinator may be frozen. The producer retries after this time, by when there is usually a new one. */
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
-
-    private final LocalTransactions local;
-    private final LeaderRouter router;
-
-    public WriteAdmissions(LocalTransactions local, LeaderRouter router) {
-        this.local = local;
-        this.router = router;
-    }
 
     /**
      * Returns the question about one write.

@@ -40,7 +40,7 @@ class GroupConfigAdminTest {
         assertThat(node.commands).isEmpty();
 
         alter(cluster, ORDERED).join();
-        assertThat(admin.describe(cluster, "q").values()).isEqualTo(Map.of("queue.order", "key"));
+        assertThat(node.image.get().groupConfig("q").values()).isEqualTo(Map.of("queue.order", "key"));
     }
 
     @Test
@@ -75,7 +75,6 @@ class GroupConfigAdminTest {
                         admin.delete(worker, "q")))
                 .allSatisfy(change -> assertThat(refusal(change).getReason())
                         .isEqualTo(ErrorReason.ERROR_REASON_GROUP_AUTHORIZATION_FAILED));
-        assertThat(catchThrowable(() -> admin.describe(worker, "q"))).isInstanceOf(BrokerException.class);
     }
 
     @Test

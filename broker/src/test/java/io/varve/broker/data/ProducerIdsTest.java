@@ -20,7 +20,8 @@ class ProducerIdsTest {
     private static final UUID FIRST = new UUID(1, 1);
 
     private final List<Long> retired = new ArrayList<>();
-    private final ProducerIds deleted = new ProducerIds(CompletableFuture::new, retired::add);
+    private final ProducerIds deleted =
+            new ProducerIds(CompletableFuture::new, retired::add, _ -> CompletableFuture.completedFuture(null));
     private MetadataImage image = MetadataImage.EMPTY;
 
     @Test

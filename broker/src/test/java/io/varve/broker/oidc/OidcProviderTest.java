@@ -143,7 +143,8 @@ class OidcProviderTest {
             https://acme.io/groups  | "https://acme.io/groups":["a"]            | a
             """)
     void shouldReadTheGroupsFromTheConfiguredClaim(String claim, String json, String groups) throws Exception {
-        use(new OidcSettings(issuer.url(), List.of("varve"), "sub", claim, "oidc:", null, "", null));
+        use(new OidcSettings(
+                issuer.url(), List.of("varve"), "sub", claim, "oidc:", null, "", null, OidcSettings.Dialect.DEFAULT));
 
         assertThat(verify(issuer.sign(issuer.header(), claims(json))).groups()).isEqualTo(Set.of(groups.split(" ")));
     }
@@ -151,7 +152,8 @@ class OidcProviderTest {
     @ParameterizedTest
     @ValueSource(strings = {"OWNER", "ANONYMOUS", "*", "", " alice", "ali\nce"})
     void shouldRefuseReservedAndUnprintableNamesWithoutAPrefix(String subject) throws IOException {
-        use(new OidcSettings(issuer.url(), List.of("varve"), "sub", "", "", null, "", null));
+        use(new OidcSettings(
+                issuer.url(), List.of("varve"), "sub", "", "", null, "", null, OidcSettings.Dialect.DEFAULT));
 
         assertThat(refusal(issuer.accessToken(subject)).kind()).isEqualTo(Kind.INVALID);
         assertThat(verify(issuer.accessToken("alice")).principal()).isEqualTo("User:alice");
@@ -271,7 +273,8 @@ class OidcProviderTest {
         "http://localhost, http://localhost, file:///keys, only over https"
     })
     void shouldRefuseMetadataOfAnotherIssuerOrWithInsecureKeys(String set, String shown, String keys, String why) {
-        var settings = new OidcSettings(set, List.of("varve"), "sub", "", "oidc:", null, "", null);
+        var settings = new OidcSettings(
+                set, List.of("varve"), "sub", "", "oidc:", null, "", null, OidcSettings.Dialect.DEFAULT);
 
         assertThatThrownBy(() -> ProviderMetadata.of(settings, Map.of("issuer", shown, "jwks_uri", keys)))
                 .hasMessageContaining(why);
@@ -292,7 +295,16 @@ class OidcProviderTest {
         try (TestIssuer secure = TestIssuer.overTls(tls)) {
             use(secure.settings());
             assertThat(refusal(secure.accessToken("alice")).why()).contains("oidc.ca.file");
-            use(new OidcSettings(secure.url(), List.of("varve"), "sub", "", "oidc:", caFile, "", null));
+            use(new OidcSettings(
+                    secure.url(),
+                    List.of("varve"),
+                    "sub",
+                    "",
+                    "oidc:",
+                    caFile,
+                    "",
+                    null,
+                    OidcSettings.Dialect.DEFAULT));
             assertThat(verify(secure.accessToken("alice")).subject()).isEqualTo("alice");
         }
     }

@@ -49,7 +49,16 @@ class ProviderDialectsTest {
     }
 
     private OidcSettings withClaims(String subject, String groups) {
-        return new OidcSettings(issuer.url(), List.of("varve"), subject, groups, "oidc:", null, "console", null);
+        return new OidcSettings(
+                issuer.url(),
+                List.of("varve"),
+                subject,
+                groups,
+                "oidc:",
+                null,
+                "console",
+                null,
+                OidcSettings.Dialect.DEFAULT);
     }
 
     private ParsedToken parsed(OidcSettings settings, String json) throws ParseException {
@@ -67,8 +76,10 @@ class ProviderDialectsTest {
     void shouldRefuseEveryBadTokenWithEachSetting(String words) throws IOException {
         try (TestIssuer own = new TestIssuer();
                 TestIssuer other = new TestIssuer();
-                var provider =
-                        new OidcProvider(own.settings(dialect(words, own.url().replace(HOST, "localhost"))))) {
+                var provider = new OidcProvider(
+                        own.settings(dialect(words, own.url().replace(HOST, "localhost"))),
+                        System::currentTimeMillis,
+                        System::nanoTime)) {
             if (words.contains("untyped")) {
                 own.accessType = JOSEObjectType.JWT;
             }

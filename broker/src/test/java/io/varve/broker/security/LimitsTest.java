@@ -57,7 +57,7 @@ class LimitsTest {
 
     @Test
     void shouldRefuseTheCallThatIsOneTooMany() {
-        OpenCalls calls = new OpenCalls(() -> SecurityImage.EMPTY, () -> 0);
+        OpenCalls calls = new OpenCalls(() -> SecurityImage.EMPTY, () -> 0, _ -> "");
         List<Runnable> open = Stream.generate(() -> calls.count("User:greedy"))
                 .limit(OpenCalls.MOST)
                 .toList();
@@ -104,7 +104,7 @@ class LimitsTest {
                 .buildSelfSigned()
                 .getCertificate();
         AtomicLong millis = new AtomicLong(shown.getNotAfter().toInstant().toEpochMilli());
-        OpenCalls calls = new OpenCalls(() -> SecurityImage.EMPTY, millis::get);
+        OpenCalls calls = new OpenCalls(() -> SecurityImage.EMPTY, millis::get, _ -> "");
         List<String> ends = new ArrayList<>();
         calls.watch(Credential.of(List.of(shown)), ends::add);
         assertThat(ends).isEmpty();

@@ -33,8 +33,8 @@ class LoginStormTest {
     private final ThreadPoolExecutor threads = BoundedPool.of("passwords", 1, 1_000);
     private final Passwords passwords =
             new Passwords(() -> image.get().security(), security.control.audit(), nanos::get, threads);
-    private final Authentication logins =
-            new Authentication(passwords, chain -> "", OwnerFile.draw(), security.control);
+    private final Authentication logins = new Authentication(
+            passwords, chain -> "", OwnerFile.draw(), security.control, null, CertificatePrincipals.SUBJECTS);
 
     LoginStormTest() {
         security.user("fleet");

@@ -47,7 +47,8 @@ class SingleSignOnTest {
     private final TestIssuer issuer = new TestIssuer();
 
     @AutoClose
-    private final OidcProvider provider = new OidcProvider(issuer.settings());
+    private final OidcProvider provider =
+            new OidcProvider(issuer.settings(), System::currentTimeMillis, System::nanoTime);
 
     @AutoClose
     private final TestSecurity security = new TestSecurity(image);
@@ -56,8 +57,8 @@ class SingleSignOnTest {
     private final Passwords passwords =
             new Passwords(() -> SecurityImage.EMPTY, security.control.audit(), System::nanoTime);
 
-    private final Authentication logins =
-            new Authentication(passwords, chain -> "", security.ownerFile, security.control, provider);
+    private final Authentication logins = new Authentication(
+            passwords, chain -> "", security.ownerFile, security.control, provider, CertificatePrincipals.SUBJECTS);
 
     SingleSignOnTest() throws IOException {}
 
@@ -81,7 +82,7 @@ class SingleSignOnTest {
     @Test
     void shouldExtendOnlyTheStreamsOfTheSameConnectionUserAndGroups() {
         long[] now = {0};
-        OpenCalls calls = new OpenCalls(() -> SecurityImage.EMPTY, () -> now[0]);
+        OpenCalls calls = new OpenCalls(() -> SecurityImage.EMPTY, () -> now[0], _ -> "");
         List<String> ended = new ArrayList<>();
         calls.watch(token("ann", 10), "a", why -> ended.add("renewed"));
         calls.watch(token("ann", 10), "b", why -> ended.add("connection"));

@@ -25,12 +25,17 @@ final class Addresses {
         return resolved;
     }
 
-    /** Fails if the address cannot be bound now. The components that bind it later would report the problem late and inconsistently. */
-    static void requireFree(String setting, HostPort address) throws StartFailure {
+    /**
+     * Fails if the address cannot be bound now. The components that bind it later would report the problem late and inconsistently.
+     *
+     * @return the address, with a free port in place of port 0
+     */
+    static HostPort requireFree(String setting, HostPort address) throws StartFailure {
         InetSocketAddress resolved = resolve(setting, address);
         try (ServerSocket probe = new ServerSocket()) {
             probe.setReuseAddress(true);
             probe.bind(resolved);
+            return address.withPort(probe.getLocalPort());
         } catch (IOException e) {
             throw failure(setting, address, e);
         }

@@ -8,9 +8,7 @@ import io.varve.node.config.NodeConfig;
 import io.varve.node.config.QuorumConfig;
 import io.varve.node.config.VoterAddress;
 import io.varve.node.feature.NodeStep;
-import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,16 +45,16 @@ final class AddressesStep implements NodeStep {
     public void start() throws StartFailure {
         NetworkConfig network = config.network();
         if (isVoter()) {
-            raft = checked("raft.bind", network.raftBind());
+            raft = Addresses.requireFree("raft.bind", network.raftBind());
         }
-        peer = checked("peer.bind", network.peerBind());
+        peer = Addresses.requireFree("peer.bind", network.peerBind());
         peerAdvertised = withPort(network.peerAdvertised(), peer);
         warnUnlessResolvable("peer.advertised", peerAdvertised, "other nodes");
         for (ListenerConfig listener : network.listeners()) {
             String setting = "listeners." + listener.name();
             HostPort bind;
             try {
-                bind = checked(setting, listener.bind());
+                bind = Addresses.requireFree(setting, listener.bind());
             } catch (StartFailure e) {
                 if (!listener.optional()) {
                     throw e;
@@ -111,19 +109,6 @@ final class AddressesStep implements NodeStep {
     @Override
     public void stop() {
         // This step holds no resources.
-    }
-
-    private static HostPort checked(String setting, HostPort address) throws StartFailure {
-        if (address.port() != 0) {
-            Addresses.requireFree(setting, address);
-            return address;
-        }
-        try (ServerSocket probe = new ServerSocket()) {
-            probe.bind(Addresses.resolve(setting, address));
-            return address.withPort(probe.getLocalPort());
-        } catch (IOException e) {
-            throw Addresses.failure(setting, address, e);
-        }
     }
 
     private static void warnUnlessResolvable(String setting, HostPort advertised, String audience) {

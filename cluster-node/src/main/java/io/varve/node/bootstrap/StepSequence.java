@@ -5,6 +5,7 @@ import io.varve.node.feature.NodeStep;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -36,7 +37,7 @@ final class StepSequence {
      * @return false if a stop was requested meanwhile, in which case all steps are stopped
      */
     synchronized boolean start() throws Exception {
-        StringBuilder times = new StringBuilder();
+        StringJoiner times = new StringJoiner(", ");
         for (NodeStep step : steps) {
             if (stopWanted) {
                 stop();
@@ -51,10 +52,7 @@ final class StepSequence {
                 stop();
                 throw e;
             }
-            times.append(times.isEmpty() ? "" : ", ")
-                    .append(step.name())
-                    .append(' ')
-                    .append(millisSince(begin));
+            times.add(step.name() + " " + millisSince(begin));
         }
         LOG.info("start-up took (ms): {}", times);
         return true;
@@ -69,7 +67,7 @@ final class StepSequence {
     void stop() {
         requestStop();
         synchronized (this) {
-            StringBuilder times = new StringBuilder();
+            StringJoiner times = new StringJoiner(", ");
             while (!started.isEmpty()) {
                 NodeStep step = started.pop();
                 long begin = System.nanoTime();
@@ -78,12 +76,9 @@ final class StepSequence {
                 } catch (Exception e) {
                     LOG.warn("could not stop {}; continuing the shutdown", step.name(), e);
                 }
-                times.append(times.isEmpty() ? "" : ", ")
-                        .append(step.name())
-                        .append(' ')
-                        .append(millisSince(begin));
+                times.add(step.name() + " " + millisSince(begin));
             }
-            if (!times.isEmpty()) {
+            if (times.length() > 0) {
                 LOG.info("shutdown took (ms): {}", times);
             }
         }

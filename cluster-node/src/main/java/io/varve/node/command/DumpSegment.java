@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.command;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.varve.node.bootstrap.StartFailure;
 import io.varve.node.bootstrap.StartFailure.Reason;
@@ -85,10 +84,6 @@ public final class DumpSegment implements Callable<Integer> {
                     .map(field -> field.getKey() + " " + field.getValue())
                     .collect(Collectors.joining("  "));
         }
-        try {
-            return json.writeValueAsString(batch.fields());
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("numbers and names are always JSON", e);
-        }
+        return json.valueToTree(batch.fields()).toString();
     }
 }

@@ -3,6 +3,7 @@ package io.varve.node.command;
 
 import io.varve.broker.admin.TopicCounts;
 import io.varve.metadata.VoterSet;
+import io.varve.metadata.controller.DialResult;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.ratis.RaftRecovery;
@@ -14,12 +15,11 @@ import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.config.HostPort;
 import io.varve.node.config.NodeConfig;
 import io.varve.node.config.VoterAddress;
+import io.varve.node.control.NodeDialler;
 import io.varve.node.feature.tiering.RemoteConfig;
 import io.varve.node.peer.PeerListener;
 import io.varve.node.quorum.KnownVoters;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.file.Path;
 import java.time.temporal.ChronoUnit;
 import java.util.Collection;
@@ -31,8 +31,6 @@ import java.util.stream.Collectors;
 
 /** The operator's side of a forced recovery of the metadata quorum (P50): the report, the preconditions and the next steps. */
 public final class QuorumRecovery {
-    private static final int PROBE_MILLIS = 1_000;
-
     private QuorumRecovery() {}
 
     /** Asks the operator to confirm the recovery. */
@@ -133,12 +131,8 @@ public final class QuorumRecovery {
     }
 
     private static boolean isListening(HostPort address) {
-        try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress(address.host(), address.port()), PROBE_MILLIS);
-            return true;
-        } catch (IOException e) {
-            return false;
-        }
+        DialResult result = NodeDialler.connect(address);
+        return result == DialResult.ANSWERED || result == DialResult.RESET;
     }
 
     /** A directory of the first release has no list of voters, so the configuration gives the address. */

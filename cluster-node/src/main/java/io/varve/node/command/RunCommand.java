@@ -98,9 +98,7 @@ public final class RunCommand implements Callable<Integer> {
     /** Stops the node and halts the process, so that a clean stop exits with 0 instead of the JVM's 143 for SIGTERM. */
     private static void stopWithin(ClusterNode node, Logger log) {
         log.info("stopping");
-        Thread stopper = new Thread(node::stop, "stop");
-        stopper.setDaemon(true);
-        stopper.start();
+        Thread stopper = Thread.ofPlatform().name("stop").daemon().start(node::stop);
         try {
             stopper.join(TimeUnit.SECONDS.toMillis(STOP_TIMEOUT_SECONDS));
         } catch (InterruptedException e) {

@@ -63,11 +63,9 @@ public final class VerifyDirectory implements Callable<Integer> {
     public Integer call() throws StartFailure, DebugFailure, IOException {
         PrintWriter out = spec.commandLine().getOut();
         if (!Files.isDirectory(directory)) {
-            PrintWriter err = spec.commandLine().getErr();
-            err.println("error: NO_SUCH_FILE: there is no directory " + directory);
-            err.println("hint: pass the directory that storage.directories names in the node's configuration");
-            err.flush();
-            return DebugFailure.EXIT_CODE;
+            throw DebugFailure.noSuchFile(
+                    "there is no directory " + directory,
+                    "pass the directory that storage.directories names in the node's configuration");
         }
         StorageCheck check = check();
         if (json) {

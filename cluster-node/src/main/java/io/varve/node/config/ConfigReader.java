@@ -18,7 +18,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Reads a configuration from YAML and from environment variables, which override it. It reports all problems together. <i>Immutable.</i> */
@@ -235,16 +234,8 @@ public final class ConfigReader {
     }
 
     private Set<String> knownNames() {
-        Set<String> names = new TreeSet<>(ListenerSettings.NAMES);
-        SettingKeys.ALL.forEach(key -> names.add(key.name()));
+        Set<String> names = SettingsHelp.names(features);
         topicDefaults.names().forEach(name -> names.add(TOPIC_DEFAULT + name));
-        MemoryKeys.ALL.forEach(key -> names.add(key.name()));
-        features.forEach(feature -> feature.keys().forEach(key -> names.add(key.name())));
-        names.add(CertificateKeys.MAPPING_RULES.name());
-        OidcKeys.ALL.forEach(key -> names.add(key.name()));
-        names.add(DIRECTORIES);
-        names.add("listeners");
-        names.add(QuorumSettings.VOTERS);
         return names;
     }
 

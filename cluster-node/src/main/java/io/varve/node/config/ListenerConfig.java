@@ -58,18 +58,6 @@ public record ListenerConfig(
             boolean takesPlainPasswords,
             TrustedProxies proxies) {}
 
-    public ListenerConfig(String name, HostPort bind, HostPort advertised) {
-        this(
-                name,
-                Protocol.GRPC,
-                bind,
-                advertised,
-                false,
-                false,
-                new Admission(false, null, false, TrustedProxies.NONE),
-                null);
-    }
-
     /** Returns a copy with other addresses. */
     public ListenerConfig at(HostPort otherBind, HostPort otherAdvertised) {
         return new ListenerConfig(name, protocol, otherBind, otherAdvertised, optional, tls, admission, tlsDirectory);

@@ -24,18 +24,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ListenerSettings {
 
-    static final Set<String> NAMES = Set.of(
-            "listeners[].name",
-            "listeners[].protocol",
-            "listeners[].bind",
-            "listeners[].advertised",
-            "listeners[].optional",
-            "listeners[].tls",
-            "listeners[].tls.directory",
-            "listeners[].auth",
-            "listeners[].passwords.without.tls",
-            "listeners[].trusted.proxies",
-            "listeners[].connections.per.address");
     private static final Set<String> SINGLE_OPTIONS =
             Set.of("tls", "tls.directory", "auth", "passwords.without.tls", "connections.per.address");
     private static final String KEY = "listeners";

@@ -5,7 +5,6 @@ import static io.varve.node.config.SettingKey.bytes;
 import static io.varve.node.config.SettingKey.millis;
 
 import io.varve.broker.admin.BatchLimit;
-import java.util.List;
 
 /** The settings that bound a node's memory. Most defaults come from {@link MemoryPlan}. */
 final class MemoryKeys {
@@ -73,9 +72,6 @@ final class MemoryKeys {
             604_800_000,
             "How long a partition remembers an idle producer when the node is short of memory. A later retry can be"
                     + " stored twice, so keep it above your producers' delivery timeout, and equal on all nodes.");
-
-    static final List<SettingKey<?>> ALL =
-            List.of(STATE_MEMORY, CHUNK_BUDGET, READ_BUDGET, TAIL_CACHE, MAX_BATCH, QUEUE_PENDING, PRODUCER_MIN_IDLE);
 
     private MemoryKeys() {}
 

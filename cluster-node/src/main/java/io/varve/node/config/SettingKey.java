@@ -2,9 +2,11 @@
 package io.varve.node.config;
 
 import io.varve.proto.Quantities;
+import java.util.Arrays;
 import java.util.Locale;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 
 /**
  * One setting: its name, how it is read, and what the operator should know about it.
@@ -106,9 +108,7 @@ public record SettingKey<T>(
     }
 
     public static <E extends Enum<E>> SettingKey<E> choice(String name, E fallback, Class<E> type, String description) {
-        String all = String.join(
-                ", ",
-                java.util.Arrays.stream(type.getEnumConstants()).map(Enum::name).toList());
+        String all = Arrays.stream(type.getEnumConstants()).map(Enum::name).collect(Collectors.joining(", "));
         return new SettingKey<>(
                 name,
                 t -> {

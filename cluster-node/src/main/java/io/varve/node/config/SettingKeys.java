@@ -13,7 +13,6 @@ import io.varve.metadata.access.AccessMode;
 import io.varve.node.config.LoggingConfig.LogLevel;
 import io.varve.node.config.SecurityConfig.ConsoleClients;
 import io.varve.transport.PeerTls;
-import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -327,47 +326,6 @@ final class SettingKeys {
             "Whether the node creates a missing topic when a Kafka client requests its metadata. The gRPC"
                     + " API never creates a topic on demand. Enable it on every node for applications that rely on"
                     + " this Kafka behaviour.");
-
-    static final List<SettingKey<?>> ALL = List.of(
-            NODE_ID,
-            RACK,
-            REPLICA_SELECTOR,
-            CLUSTER_ID,
-            LOG_LEVEL,
-            LOG_FORMAT,
-            RAFT_DIRECTORY,
-            PEER_BIND,
-            PEER_ADVERTISED,
-            RAFT_BIND,
-            HTTP_BIND,
-            CONSOLE_CLIENTS,
-            CONSOLE_ACTIONS,
-            SECURITY,
-            TLS_DIRECTORY,
-            PEER_TLS,
-            ADMIN_FILE,
-            ACL_INITIAL_MODE,
-            HTTP_TOKEN_FILE,
-            CONNECTIONS_PER_ADDRESS,
-            IO_THREADS,
-            COLD_READ_THREADS,
-            PARTITION_LOOPS,
-            NETWORK_THREADS,
-            DISK_SOFT,
-            DISK_HARD,
-            DISK_CHECK,
-            RETENTION_CHECK,
-            FLUSH,
-            CHECKPOINT,
-            COMPACTION_CHECK,
-            COMPACTION_RATE,
-            COMPACTION_KEY_MAP,
-            SCRUB_RATE,
-            SCRUB_INTERVAL,
-            HEARTBEAT,
-            SESSION,
-            SLOW_THRESHOLD,
-            AUTO_CREATE_TOPICS);
 
     private SettingKeys() {}
 

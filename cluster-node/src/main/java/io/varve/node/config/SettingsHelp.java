@@ -4,6 +4,10 @@ package io.varve.node.config;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Describes the node settings for {@code varve node settings}, {@code varve config explain} and the manual's reference. */
 public final class SettingsHelp {
@@ -266,6 +270,14 @@ public final class SettingsHelp {
         return sections(features).stream()
                 .flatMap(section -> section.entries().stream())
                 .toList();
+    }
+
+    /** Returns the names that a configuration may set, apart from the defaults of topic configs. */
+    static Set<String> names(Collection<FeatureSettings> features) {
+        return Stream.concat(entries(features).stream(), LISTENER_FIELDS.entries().stream())
+                .filter(entry -> !entry.equals(TOPIC_DEFAULTS))
+                .map(Entry::name)
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** Returns the output of {@code varve node settings}. */

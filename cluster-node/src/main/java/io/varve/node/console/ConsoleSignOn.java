@@ -3,12 +3,15 @@ package io.varve.node.console;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
+import com.google.common.hash.HashFunction;
+import com.google.common.hash.Hashing;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.Authentication;
 import io.varve.broker.security.SingleSignOn;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.transport.http.HttpCall;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -20,8 +23,6 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,9 +46,9 @@ public final class ConsoleSignOn {
     record Step(Map<String, String> json, String setCookie) {}
 
     private final SecureRandom random = new SecureRandom();
-    private final SecretKeySpec key = new SecretKeySpec(randomText().getBytes(UTF_8), "HmacSHA256");
+    private final HashFunction mac = Hashing.hmacSha256(randomText().getBytes(UTF_8));
     private final ConsoleSessions sessions = new ConsoleSessions();
-    private final Map<String, Integer> exchanges = new HashMap<>(); // in flight, by address; guarded by itself
+    private final Multiset<String> exchanges = HashMultiset.create(); // in flight, by address; guarded by itself
     private final String listener;
     private final Authentication authentication;
     private final SingleSignOn signOn;
@@ -175,20 +176,19 @@ public final class ConsoleSignOn {
 
     private void reserve(String address) {
         synchronized (exchanges) {
-            if (exchanges.getOrDefault(address, 0) >= EXCHANGES_OF_AN_ADDRESS_MAX
-                    || exchanges.values().stream().mapToInt(count -> count).sum() >= EXCHANGES_MAX) {
+            if (exchanges.count(address) >= EXCHANGES_OF_AN_ADDRESS_MAX || exchanges.size() >= EXCHANGES_MAX) {
                 throw new BrokerException(
                         ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
                         "too many logins are waiting for the provider",
                         "log in again soon");
             }
-            exchanges.merge(address, 1, Integer::sum);
+            exchanges.add(address);
         }
     }
 
     private void release(String address) {
         synchronized (exchanges) {
-            exchanges.computeIfPresent(address, (host, count) -> count == 1 ? null : count - 1);
+            exchanges.remove(address);
         }
     }
 
@@ -197,21 +197,11 @@ public final class ConsoleSignOn {
     }
 
     private String derive(String purpose, String secret) {
-        try {
-            Mac mac = Mac.getInstance(key.getAlgorithm());
-            mac.init(key);
-            return text(mac.doFinal((purpose + " " + secret).getBytes(UTF_8)));
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every JVM has HmacSHA256", e);
-        }
+        return text(mac.hashString(purpose + " " + secret, UTF_8).asBytes());
     }
 
     private static String sha256(String verifier) {
-        try {
-            return text(MessageDigest.getInstance("SHA-256").digest(verifier.getBytes(UTF_8)));
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every JVM has SHA-256", e);
-        }
+        return text(Hashing.sha256().hashString(verifier, UTF_8).asBytes());
     }
 
     private String randomText() {

@@ -5,8 +5,6 @@ import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
-import io.grpc.stub.ClientCalls;
-import io.grpc.stub.StreamObserver;
 import io.varve.metadata.ApplyReply;
 import io.varve.metadata.BrokerHeartbeat;
 import io.varve.metadata.HeartbeatReply;
@@ -15,9 +13,9 @@ import io.varve.metadata.machine.CommandCodec;
 import io.varve.metadata.runtime.ControllerLoop;
 import io.varve.node.peer.PeerChannels;
 import io.varve.node.peer.PeerChannels.Use;
+import io.varve.node.peer.UnaryCall;
 import io.varve.proto.internal.v1.ControllerServiceGrpc;
 import io.varve.proto.internal.v1.ExecuteRequest;
-import io.varve.proto.internal.v1.ExecuteResponse;
 import io.varve.transport.CallFailure;
 import java.time.Duration;
 import java.util.List;
@@ -122,39 +120,16 @@ public final class Voters implements VoterPort, AutoCloseable {
         ExecuteRequest request = ExecuteRequest.newBuilder()
                 .setCommand(ByteString.copyFrom(CommandCodec.encode(command)))
                 .build();
-        UnaryObserver observer = new UnaryObserver(mark);
-        ClientCalls.asyncUnaryCall(
-                channel.get().newCall(ControllerServiceGrpc.getExecuteMethod(), options), request, observer);
-        return observer.answer;
+        return UnaryCall.send(channel.get(), ControllerServiceGrpc.getExecuteMethod(), options, request)
+                .handle((response, failure) ->
+                        failure == null ? ControlMessages.answer(response) : failed(failure, mark));
     }
 
     /** Converts the response or the failure of a unary call to a {@link VoterAnswer}. */
-    private static final class UnaryObserver implements StreamObserver<ExecuteResponse> {
-
-        private final SentMark mark;
-        private final CompletableFuture<VoterAnswer<ApplyReply>> answer = new CompletableFuture<>();
-
-        UnaryObserver(SentMark mark) {
-            this.mark = mark;
-        }
-
-        @Override
-        public void onNext(ExecuteResponse response) {
-            answer.complete(ControlMessages.answer(response));
-        }
-
-        @Override
-        public void onError(Throwable why) {
-            Status status = Status.fromThrowable(why);
-            // A voter that has no such service yet is still starting.
-            boolean sent = mark.sent() && status.getCode() != Status.Code.UNIMPLEMENTED;
-            answer.complete(new VoterAnswer.Unreachable<>(sent, CallFailure.text(why)));
-        }
-
-        @Override
-        public void onCompleted() {
-            answer.complete(new VoterAnswer.Unreachable<>(true, "it ended the call without a response"));
-        }
+    private static <T> VoterAnswer<T> failed(Throwable why, SentMark mark) {
+        // A voter that has no such service yet is still starting.
+        boolean sent = mark.sent() && Status.fromThrowable(why).getCode() != Status.Code.UNIMPLEMENTED;
+        return new VoterAnswer.Unreachable<>(sent, CallFailure.text(why));
     }
 
     @Override

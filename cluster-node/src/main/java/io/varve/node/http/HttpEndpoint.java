@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.http;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.varve.loop.BoundedPool;
 import io.varve.node.health.NodeHealth;
@@ -14,7 +13,6 @@ import io.varve.transport.http.HttpHandler;
 import io.varve.transport.http.HttpReply;
 import io.varve.transport.http.HttpServer;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
@@ -67,15 +65,8 @@ public final class HttpEndpoint implements AutoCloseable {
         this.server = HttpServer.start(socket, new Router());
     }
 
-    /** Starts the server. Throws an IOException if the address cannot be bound. */
-    public static HttpEndpoint start(
-            InetSocketAddress bind, @Nullable HttpSecurity security, NodeHealth health, Supplier<String> metrics)
-            throws IOException {
-        return start(bind, ConnectionBudget.unlimited(), AllowedHosts.ANY, security, health, metrics);
-    }
-
     /**
-     * Starts the server for a bounded number of connections.
+     * Starts the server for a bounded number of connections. Throws an IOException if the address cannot be bound.
      *
      * @param hosts applies without security, unless the address is loopback
      */
@@ -124,11 +115,7 @@ public final class HttpEndpoint implements AutoCloseable {
         Map<String, ?> body = isAuthorized(call)
                 ? Map.of("ready", problems.isEmpty(), "problems", problems, "warnings", health.warnings())
                 : Map.of("ready", problems.isEmpty());
-        try {
-            return HttpReply.of(problems.isEmpty() ? 200 : 503, JSON, json.writeValueAsString(body) + "\n");
-        } catch (JsonProcessingException e) {
-            throw new UncheckedIOException(e);
-        }
+        return HttpReply.of(problems.isEmpty() ? 200 : 503, JSON, json.valueToTree(body) + "\n");
     }
 
     /** Returns whether the client may see the names of topics, nodes and files. */

@@ -2,7 +2,6 @@
 package io.varve.node.metrics;
 
 import io.prometheus.metrics.model.registry.MultiCollector;
-import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.varve.broker.data.FetchSessionMemory;
 
@@ -13,20 +12,22 @@ public record FetchSessionMetrics(FetchSessionMemory memory) implements MultiCol
     public MetricSnapshots collect() {
         FetchSessionMemory.Usage usage = memory.usage();
         return new MetricSnapshots(
-                new Series("varve_fetch_sessions", "Open fetch sessions of Kafka consumers.")
-                        .add(Labels.EMPTY, usage.sessions())
-                        .gauge(),
-                new Series("varve_fetch_session_used_bytes", "State memory that is charged to fetch sessions.")
-                        .add(Labels.EMPTY, usage.usedBytes())
-                        .gauge(),
-                new Series("varve_fetch_session_limit_bytes", "State memory that fetch sessions may take now.")
-                        .add(Labels.EMPTY, usage.limitBytes())
-                        .gauge(),
-                new Series("varve_fetch_session_refusals", "Fetches that got no session for lack of memory.")
-                        .add(Labels.EMPTY, usage.refusals())
-                        .counter(),
-                new Series("varve_fetch_session_evictions", "Fetch sessions evicted as unused or for lack of memory.")
-                        .add(Labels.EMPTY, usage.evictions())
-                        .counter());
+                Series.gauge("varve_fetch_sessions", "Open fetch sessions of Kafka consumers.", usage.sessions()),
+                Series.gauge(
+                        "varve_fetch_session_used_bytes",
+                        "State memory that is charged to fetch sessions.",
+                        usage.usedBytes()),
+                Series.gauge(
+                        "varve_fetch_session_limit_bytes",
+                        "State memory that fetch sessions may take now.",
+                        usage.limitBytes()),
+                Series.counter(
+                        "varve_fetch_session_refusals",
+                        "Fetches that got no session for lack of memory.",
+                        usage.refusals()),
+                Series.counter(
+                        "varve_fetch_session_evictions",
+                        "Fetch sessions evicted as unused or for lack of memory.",
+                        usage.evictions()));
     }
 }

@@ -19,7 +19,7 @@ public record MemoryMetrics(StateMemory memory, MemoryWatch watch, LongSupplier 
     @Override
     public MetricSnapshots collect() {
         return new MetricSnapshots(
-                gauge(
+                Series.gauge(
                         "varve_state_memory_pool_bytes",
                         "Heap for all stored state (state.memory.bytes).",
                         memory.limitBytes()),
@@ -38,16 +38,15 @@ public record MemoryMetrics(StateMemory memory, MemoryWatch watch, LongSupplier 
                 byShare("varve_state_memory_refusals", "Times that the share refused new state.", memory::refusals)
                         .counter(),
                 holders(),
-                gauge(
+                Series.gauge(
                         "varve_direct_memory_used_bytes",
                         "Direct memory that the JVM counts towards its limit.",
                         directUsedBytes.getAsLong()),
-                gauge("varve_direct_memory_limit_bytes", "Limit of the JVM's direct memory.", directLimitBytes),
-                new Series(
-                                "varve_direct_memory_failed_allocations",
-                                "Allocations that failed at the limit of direct memory.")
-                        .add(Labels.EMPTY, watch.failedAllocations())
-                        .counter());
+                Series.gauge("varve_direct_memory_limit_bytes", "Limit of the JVM's direct memory.", directLimitBytes),
+                Series.counter(
+                        "varve_direct_memory_failed_allocations",
+                        "Allocations that failed at the limit of direct memory.",
+                        watch.failedAllocations()));
     }
 
     private GaugeSnapshot holders() {
@@ -66,10 +65,6 @@ public record MemoryMetrics(StateMemory memory, MemoryWatch watch, LongSupplier 
 
     private static Series byShare(String name, String help, ToDoubleFunction<StateShare> value) {
         return new Series(name, help).add(List.of(StateShare.values()), MemoryMetrics::labels, value);
-    }
-
-    private static GaugeSnapshot gauge(String name, String help, long value) {
-        return new Series(name, help).add(Labels.EMPTY, value).gauge();
     }
 
     private static Labels labels(StateShare share) {

@@ -47,4 +47,14 @@ public final class Series {
         rows.forEach(row -> counter.dataPoint(new CounterDataPointSnapshot(row.value(), row.labels(), null, 0)));
         return counter.build();
     }
+
+    /** Returns a gauge without labels. */
+    public static GaugeSnapshot gauge(String name, String help, double value) {
+        return new Series(name, help).add(Labels.EMPTY, value).gauge();
+    }
+
+    /** Returns a counter without labels. */
+    public static CounterSnapshot counter(String name, String help, double value) {
+        return new Series(name, help).add(Labels.EMPTY, value).counter();
+    }
 }

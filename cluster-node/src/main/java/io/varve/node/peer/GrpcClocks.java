@@ -7,13 +7,14 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.varve.loop.Ages.Gap;
 import io.varve.node.clock.ClusterTime.Sample;
+import io.varve.node.peer.PeerChannels.Use;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.ClockServiceGrpc;
 import io.varve.proto.internal.v1.ReadClockRequest;
 import io.varve.proto.internal.v1.ReadClockResponse;
+import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** Carries samples of clocks between nodes (K2), on the connections of the progress reports. <i>Thread-safe.</i> */
@@ -28,32 +29,14 @@ public final class GrpcClocks {
 
     /** Returns a voter's sample. The future fails after a second. */
     public CompletableFuture<Sample> sample(int voter) {
-        var channel = channels.channel(voter, PeerChannels.Use.PROGRESS);
-        if (channel.isEmpty()) {
-            return CompletableFuture.failedFuture(Status.UNAVAILABLE.asException());
-        }
-        var result = new CompletableFuture<Sample>();
-        ClockServiceGrpc.newStub(channel.get())
-                .withDeadlineAfter(1, TimeUnit.SECONDS)
-                .readClock(ReadClockRequest.getDefaultInstance(), new StreamObserver<>() {
-                    @Override
-                    public void onNext(ReadClockResponse response) {
-                        if (response.getClusterId().equals(clusterId)) {
-                            result.complete(decode(response));
-                        }
+        var request = ReadClockRequest.getDefaultInstance();
+        return channels.call(voter, Use.PROGRESS, ClockServiceGrpc.getReadClockMethod(), request, Duration.ofSeconds(1))
+                .thenApply(response -> {
+                    if (!response.getClusterId().equals(clusterId)) {
+                        throw Status.FAILED_PRECONDITION.asRuntimeException();
                     }
-
-                    @Override
-                    public void onError(Throwable failure) {
-                        result.completeExceptionally(failure);
-                    }
-
-                    @Override
-                    public void onCompleted() {
-                        result.completeExceptionally(Status.FAILED_PRECONDITION.asException());
-                    }
+                    return decode(response);
                 });
-        return result;
     }
 
     public BindableService service(Supplier<Sample> own) {

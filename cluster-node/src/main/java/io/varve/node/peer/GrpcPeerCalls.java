@@ -7,8 +7,6 @@ import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
-import io.grpc.stub.ClientCalls;
-import io.grpc.stub.StreamObserver;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.proto.ErrorReasons;
@@ -94,24 +92,13 @@ public final class GrpcPeerCalls implements PeerCalls {
         var method = (MethodDescriptor<Message, R>) found.descriptor();
         CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
         CompletableFuture<R> response = new CompletableFuture<>();
-        ClientCalls.asyncUnaryCall(channel.get().newCall(method, options), request, new StreamObserver<R>() {
-            @Override
-            public void onNext(R value) {
+        var unused = UnaryCall.send(channel.get(), method, options, request).whenComplete((value, failure) -> {
+            if (failure == null) {
                 response.complete(value);
-            }
-
-            @Override
-            public void onError(Throwable failure) {
+            } else {
                 response.completeExceptionally(ErrorReasons.fromThrowable(failure)
                         .<RuntimeException>map(BrokerException::new)
                         .orElseGet(() -> unreachable(failure)));
-            }
-
-            @Override
-            public void onCompleted() {
-                if (!response.isDone()) {
-                    onError(new IllegalStateException("it ended the call without a response"));
-                }
             }
         });
         return response;

@@ -9,6 +9,7 @@ import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.image.RecordCodec;
 import io.varve.metadata.progress.ProgressReport;
 import io.varve.metadata.progress.Wait;
+import io.varve.node.peer.PeerChannels.Use;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.ExchangeProgressRequest;
 import io.varve.proto.internal.v1.ExchangeProgressResponse;
@@ -16,60 +17,37 @@ import io.varve.proto.internal.v1.NodeProgress;
 import io.varve.proto.internal.v1.ProgressServiceGrpc;
 import io.varve.transport.CertifiedNode;
 import java.net.ConnectException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /** Carries progress reports between nodes (P64), on connections of their own that no large message can block. <i>Thread-safe.</i> */
 public final class GrpcProgress {
     private final ByteString clusterId;
     private final PeerChannels channels;
-    private final long timeoutNanos;
+    private final Duration timeout;
 
     public GrpcProgress(UUID clusterId, PeerChannels channels, long timeoutNanos) {
         this.clusterId = Uuids.toBytes(clusterId);
         this.channels = channels;
-        this.timeoutNanos = timeoutNanos;
+        this.timeout = Duration.ofNanos(timeoutNanos);
     }
 
     /** Returns the voter's report, or empty if its host answers that it is not running yet or any more. */
     public CompletableFuture<Optional<ProgressReport>> exchange(int voter, ProgressReport report) {
-        var channel = channels.channel(voter, PeerChannels.Use.PROGRESS);
-        if (channel.isEmpty()) {
-            return CompletableFuture.failedFuture(Status.UNAVAILABLE.asException());
-        }
-        var result = new CompletableFuture<Optional<ProgressReport>>();
         var request = ExchangeProgressRequest.newBuilder()
                 .setClusterId(clusterId)
                 .setReport(encode(report))
                 .build();
-        ProgressServiceGrpc.newStub(channel.get())
-                .withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS)
-                .exchangeProgress(request, new StreamObserver<>() {
-                    @Override
-                    public void onNext(ExchangeProgressResponse response) {
-                        result.complete(Optional.of(response.getReport())
-                                .filter(theirs -> theirs.getNodeId() == voter)
-                                .map(GrpcProgress::decode));
-                    }
-
-                    @Override
-                    public void onError(Throwable failure) {
-                        if (isRefusal(Status.fromThrowable(failure))) {
-                            result.complete(Optional.empty());
-                        } else {
-                            result.completeExceptionally(failure);
-                        }
-                    }
-
-                    @Override
-                    public void onCompleted() {
-                        result.complete(Optional.empty());
-                    }
-                });
-        return result;
+        return channels.call(voter, Use.PROGRESS, ProgressServiceGrpc.getExchangeProgressMethod(), request, timeout)
+                .thenApply(response -> Optional.of(response.getReport())
+                        .filter(theirs -> theirs.getNodeId() == voter)
+                        .map(GrpcProgress::decode))
+                .exceptionallyCompose(failure -> isRefusal(Status.fromThrowable(failure))
+                        ? CompletableFuture.completedFuture(Optional.empty())
+                        : CompletableFuture.failedFuture(failure));
     }
 
     /** Netty also reports a timeout and an unreachable network as a ConnectException. */

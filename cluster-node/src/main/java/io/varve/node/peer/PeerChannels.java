@@ -1,18 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.peer;
 
+import io.grpc.CallOptions;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.node.config.HostPort;
 import io.varve.transport.ChannelFactory;
 import io.varve.transport.ReconnectingChannel;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -145,6 +150,15 @@ public final class PeerChannels implements AutoCloseable {
                 key -> new Cached(address, new ReconnectingChannel(channels.create(address.host(), address.port()))));
         resetBackoff(found);
         return Optional.of(found.channel);
+    }
+
+    /** Calls a node without blocking. The call fails with UNAVAILABLE if the node's address is unknown. */
+    public <Q, R> CompletableFuture<R> call(
+            int nodeId, Use use, MethodDescriptor<Q, R> method, Q request, Duration timeout) {
+        return channel(nodeId, use)
+                .map(channel ->
+                        UnaryCall.send(channel, method, CallOptions.DEFAULT.withDeadlineAfter(timeout), request))
+                .orElseGet(() -> CompletableFuture.failedFuture(Status.UNAVAILABLE.asException()));
     }
 
     private static void resetBackoff(Cached found) {

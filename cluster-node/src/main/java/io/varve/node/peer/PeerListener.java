@@ -45,12 +45,6 @@ public final class PeerListener implements AutoCloseable {
      * @param tls whether plaintext connections are accepted, and which certificates are trusted
      * @throws IOException if the address cannot be bound
      */
-    public static PeerListener start(InetSocketAddress address, EventLoops loops, int maxMessageBytes, PeerTls tls)
-            throws IOException {
-        return start(address, loops, maxMessageBytes, tls, ConnectionBudget.unlimited());
-    }
-
-    /** Starts listening for a bounded number of connections. */
     public static PeerListener start(
             InetSocketAddress address, EventLoops loops, int maxMessageBytes, PeerTls tls, ConnectionBudget budget)
             throws IOException {

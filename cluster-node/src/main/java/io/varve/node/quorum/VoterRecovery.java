@@ -15,6 +15,7 @@ import io.varve.node.control.MetadataStream;
 import io.varve.node.control.VoterAnswer;
 import io.varve.node.control.Voters;
 import io.varve.node.peer.PeerChannels;
+import io.varve.proto.internal.v1.ListVotersResponse;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -81,7 +82,7 @@ public final class VoterRecovery {
                 Thread.sleep(PAUSE_MILLIS);
                 MetadataImage image = stream.image();
                 if (image.index() >= index) {
-                    Optional<VoterSet> voters = VoterSetQueries.votersAt(image, others, channels);
+                    Optional<VoterSet> voters = votersAt(image);
                     if (voters.isPresent()) {
                         return Optional.of(new Decided(image, voters.get()));
                     }
@@ -106,5 +107,16 @@ public final class VoterRecovery {
         } catch (ExecutionException e) {
             throw new IllegalStateException("a voter's response future failed unexpectedly", e);
         }
+    }
+
+    /** Returns the voter set at the image's last entry or later, or empty if no voter that has applied the entry responds. */
+    private Optional<VoterSet> votersAt(MetadataImage image) {
+        return others.stream()
+                .map(other -> VoterPoll.query(other, channels)
+                        .exceptionally(_ -> ListVotersResponse.getDefaultInstance())
+                        .join())
+                .filter(answer -> answer.hasVoters() && answer.getAppliedIndex() >= image.index())
+                .findFirst()
+                .map(answer -> VoterMessages.set(answer.getVoters()));
     }
 }

@@ -29,8 +29,7 @@ public class ConfigReaderTest {
         assertThat(config.storage().directory()).isEqualTo(Path.of("/var/lib/varve"));
         assertThat(config.storage().raftDirectory()).isEqualTo(Path.of("/var/lib/varve/raft"));
         assertThat(config.network().listeners())
-                .containsExactly(
-                        new ListenerConfig("public", new HostPort("127.0.0.1", 7171), new HostPort("127.0.0.1", 7171)));
+                .containsExactly(plainGrpc("public", new HostPort("127.0.0.1", 7171), new HostPort("127.0.0.1", 7171)));
         assertThat(config.threads().io()).isGreaterThanOrEqualTo(8);
         assertThat(config.memory().tailCacheBytes()).isEqualTo(MemoryPlan.CURRENT.tailBytes());
     }
@@ -89,8 +88,8 @@ public class ConfigReaderTest {
 
         assertThat(config.network().listeners())
                 .containsExactly(
-                        new ListenerConfig("host", new HostPort("0.0.0.0", 7171), new HostPort("localhost", 7171)),
-                        new ListenerConfig("container", new HostPort("::1", 7181), new HostPort("::1", 7181)));
+                        plainGrpc("host", new HostPort("0.0.0.0", 7171), new HostPort("localhost", 7171)),
+                        plainGrpc("container", new HostPort("::1", 7181), new HostPort("::1", 7181)));
     }
 
     @Test
@@ -422,5 +421,10 @@ public class ConfigReaderTest {
         public String problem(String name, String value) {
             return value.matches("\\d+") ? "" : "must be a number";
         }
+    }
+
+    private static ListenerConfig plainGrpc(String name, HostPort bind, HostPort advertised) {
+        var open = new ListenerConfig.Admission(false, null, false, TrustedProxies.NONE);
+        return new ListenerConfig(name, ListenerConfig.Protocol.GRPC, bind, advertised, false, false, open, null);
     }
 }

@@ -2,6 +2,7 @@
 package io.varve.node.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.node.bootstrap.Features;
 import io.varve.node.config.SettingsHelp.Entry;
@@ -9,11 +10,15 @@ import io.varve.node.config.SettingsHelp.Section;
 import io.varve.proto.GeneratedPage;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Generates docs/reference/node-settings.md from the definitions of the settings. */
 class NodeSettingsReferenceTest {
+    private static final String REQUIRED_SETTINGS = "node.id: 1\nstorage.directories: [/data]\n";
+
     private static final Pattern NUMBER = Pattern.compile("\\d+");
 
     private record Unit(String suffix, long size) {}
@@ -105,15 +110,43 @@ class NodeSettingsReferenceTest {
     }
 
     @Test
-    void shouldDescribeEverySettingOnce() {
+    void shouldDescribeEverySettingOnce() throws ConfigException {
+        List<String> read = reader().read("node.yaml", REQUIRED_SETTINGS).settings().stream()
+                .map(NodeSetting::name)
+                .filter(name -> !name.startsWith("listeners."))
+                .toList();
+
         assertThat(SettingsHelp.entries(Features.SETTINGS))
                 .extracting(Entry::name)
                 .doesNotHaveDuplicates()
-                .containsAll(SettingKeys.ALL.stream().map(SettingKey::name).toList())
-                .containsAll(MemoryKeys.ALL.stream().map(SettingKey::name).toList());
-        assertThat(SettingsHelp.LISTENER_FIELDS.entries())
-                .extracting(Entry::name)
-                .containsExactlyInAnyOrderElementsOf(ListenerSettings.NAMES);
+                .containsAll(read)
+                .hasSameSizeAs(Stream.concat(read.stream(), Stream.of("listeners", "topic.default.CONFIG"))
+                        .toList());
+    }
+
+    @Test
+    void shouldDescribeOnlyFieldsThatAListenerHas() {
+        assertThat(SettingsHelp.LISTENER_FIELDS.entries()).allSatisfy(entry -> {
+            String yaml = REQUIRED_SETTINGS + "listeners: [{" + entry.name().replace("listeners[].", "") + ": x}]";
+            assertThatThrownBy(() -> reader().read("node.yaml", yaml))
+                    .isInstanceOf(ConfigException.class)
+                    .hasMessageNotContaining("is not a setting");
+        });
+    }
+
+    private static ConfigReader reader() {
+        var noDefaults = new ConfigReader.TopicDefaults() {
+            @Override
+            public Set<String> names() {
+                return Set.of();
+            }
+
+            @Override
+            public String problem(String name, String value) {
+                return "";
+            }
+        };
+        return new ConfigReader(Map.of(), noDefaults, Features.SETTINGS);
     }
 
     @Test
@@ -141,7 +174,7 @@ class NodeSettingsReferenceTest {
     }
 
     private static String name(Entry entry) {
-        return ListenerSettings.NAMES.contains(entry.name())
+        return SettingsHelp.LISTENER_FIELDS.entries().contains(entry)
                 ? "`" + entry.name().replace("listeners[].", "") + "`"
                 : "`" + entry.name() + "`<br>`" + ConfigReader.variable(entry.name()) + "`";
     }

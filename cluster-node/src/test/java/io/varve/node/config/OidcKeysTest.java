@@ -31,7 +31,8 @@ class OidcKeysTest {
                         "oidc:",
                         null,
                         "",
-                        null));
+                        null,
+                        OidcSettings.Dialect.DEFAULT));
     }
 
     @Test
@@ -39,7 +40,15 @@ class OidcKeysTest {
         assertThat(oidc("{issuer: 'http://localhost:8080', audience: [a, b], subject.claim: azp, groups.claim: '',"
                         + " principal.prefix: '', ca.file: /ca, console.client.id: c, console.client.secret.file: /s}"))
                 .isEqualTo(new OidcSettings(
-                        "http://localhost:8080", List.of("a", "b"), "azp", "", "", Path.of("/ca"), "c", Path.of("/s")));
+                        "http://localhost:8080",
+                        List.of("a", "b"),
+                        "azp",
+                        "",
+                        "",
+                        Path.of("/ca"),
+                        "c",
+                        Path.of("/s"),
+                        OidcSettings.Dialect.DEFAULT));
     }
 
     @Test

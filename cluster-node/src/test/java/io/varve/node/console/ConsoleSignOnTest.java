@@ -11,6 +11,7 @@ import io.varve.broker.fixture.TestSecurity;
 import io.varve.broker.oidc.OidcProvider;
 import io.varve.broker.security.AuditLog;
 import io.varve.broker.security.Authentication;
+import io.varve.broker.security.CertificatePrincipals;
 import io.varve.broker.security.Passwords;
 import java.io.IOException;
 import java.security.MessageDigest;
@@ -26,11 +27,17 @@ import org.junit.jupiter.api.Test;
 class ConsoleSignOnTest {
     private final TestBroker node = new TestBroker();
     private final TestIssuer issuer = new TestIssuer();
-    private final OidcProvider provider = new OidcProvider(issuer.settings());
+    private final OidcProvider provider =
+            new OidcProvider(issuer.settings(), System::currentTimeMillis, System::nanoTime);
     private final Passwords passwords =
             new Passwords(() -> node.image.get().security(), new AuditLog(node.security.audit::add), System::nanoTime);
-    private final Authentication authentication =
-            new Authentication(passwords, chain -> "", node.security.ownerFile, node.security.control, provider);
+    private final Authentication authentication = new Authentication(
+            passwords,
+            chain -> "",
+            node.security.ownerFile,
+            node.security.control,
+            provider,
+            CertificatePrincipals.SUBJECTS);
     private volatile long nanos;
     private final ConsoleSignOn signOn = new ConsoleSignOn(
             "public", authentication, Objects.requireNonNull(authentication.singleSignOn()), () -> nanos);

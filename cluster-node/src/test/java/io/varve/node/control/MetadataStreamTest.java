@@ -18,6 +18,7 @@ import io.varve.node.peer.PeerChannels;
 import io.varve.node.peer.PeerListener;
 import io.varve.transport.ChannelFactory;
 import io.varve.transport.ChannelSettings;
+import io.varve.transport.ConnectionBudget;
 import io.varve.transport.EventLoops;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -105,8 +106,8 @@ class MetadataStreamTest {
     }
 
     private PeerListener serving(FeedLoop feed) throws Exception {
-        PeerListener listener =
-                PeerListener.start(new InetSocketAddress("127.0.0.1", 0), loops, 1 << 20, InTheClear.TLS);
+        PeerListener listener = PeerListener.start(
+                new InetSocketAddress("127.0.0.1", 0), loops, 1 << 20, InTheClear.TLS, ConnectionBudget.unlimited());
         listener.add(new MetadataFeedService(feed));
         return listener;
     }

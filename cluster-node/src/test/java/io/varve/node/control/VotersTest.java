@@ -49,6 +49,7 @@ import io.varve.proto.internal.v1.HeartbeatResponse;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.transport.ChannelFactory;
 import io.varve.transport.ChannelSettings;
+import io.varve.transport.ConnectionBudget;
 import io.varve.transport.EventLoops;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -120,7 +121,8 @@ class VotersTest {
                     heartbeats.add(ControlMessages.heartbeat(request));
                     answers.onNext(
                             heartbeats.size() == 1
-                                    ? ControlMessages.accepted(request.getNumber(), new HeartbeatReply(9, true, true))
+                                    ? ControlMessages.accepted(
+                                            request.getNumber(), new HeartbeatReply(9, true, true, 0, 0))
                                     : HeartbeatResponse.newBuilder()
                                             .setNumber(request.getNumber())
                                             .setRefused(ControlMessages.refused(
@@ -145,7 +147,8 @@ class VotersTest {
 
     @BeforeEach
     void open() throws Exception {
-        listener = PeerListener.start(new InetSocketAddress("127.0.0.1", 0), loops, 1 << 20, InTheClear.TLS);
+        listener = PeerListener.start(
+                new InetSocketAddress("127.0.0.1", 0), loops, 1 << 20, InTheClear.TLS, ConnectionBudget.unlimited());
         channels = new PeerChannels(
                 new ChannelFactory(loops, ChannelSettings.forMessagesUpTo(1 << 20, "test")),
                 Map.of(2, new HostPort("127.0.0.1", listener.port())));
@@ -188,7 +191,7 @@ class VotersTest {
         listener.add(controller);
 
         assertThat(get(voters.heartbeat(2, HEARTBEAT)))
-                .isEqualTo(new VoterAnswer.Given<>(new HeartbeatReply(9, true, true)));
+                .isEqualTo(new VoterAnswer.Given<>(new HeartbeatReply(9, true, true, 0, 0)));
         assertThat(get(voters.heartbeat(2, HEARTBEAT)))
                 .isInstanceOfSatisfying(
                         VoterAnswer.Refused.class, r -> assertThat(r.hint()).isEqualTo(3));

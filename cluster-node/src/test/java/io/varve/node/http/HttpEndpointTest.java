@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.node.health.NodeHealth;
+import io.varve.transport.ConnectionBudget;
+import io.varve.transport.http.AllowedHosts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -33,7 +35,12 @@ class HttpEndpointTest {
     @BeforeEach
     void start() throws IOException {
         endpoint = HttpEndpoint.start(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null, health, () -> scrape.join());
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                ConnectionBudget.unlimited(),
+                AllowedHosts.ANY,
+                null,
+                health,
+                () -> scrape.join());
     }
 
     @Test

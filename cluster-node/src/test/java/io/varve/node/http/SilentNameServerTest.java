@@ -8,7 +8,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
 import io.varve.node.health.NodeHealth;
+import io.varve.transport.ConnectionBudget;
 import io.varve.transport.ServerCertificate;
+import io.varve.transport.http.AllowedHosts;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -108,7 +110,8 @@ class SilentNameServerTest {
         public static void main(String[] arguments) throws Exception {
             var security = new HttpSecurity(ServerCertificate.read(Path.of("."), Set.of()), null);
             var bind = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-            try (HttpEndpoint endpoint = HttpEndpoint.start(bind, security, new NodeHealth(), () -> "")) {
+            try (HttpEndpoint endpoint = HttpEndpoint.start(
+                    bind, ConnectionBudget.unlimited(), AllowedHosts.ANY, security, new NodeHealth(), () -> "")) {
                 System.out.println(endpoint.port());
                 System.in.readAllBytes();
                 System.out.println(InetAddress.getByName(PROBER).getHostName());

@@ -11,6 +11,7 @@ import io.varve.node.config.HostPort;
 import io.varve.node.peer.PeerChannels.Use;
 import io.varve.transport.ChannelFactory;
 import io.varve.transport.ChannelSettings;
+import io.varve.transport.ConnectionBudget;
 import io.varve.transport.EventLoops;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -83,8 +84,8 @@ class NameLookupsTest {
         }
 
         private static PeerListener serving(String host, int port, EventLoops loops) throws Exception {
-            PeerListener listener =
-                    PeerListener.start(new InetSocketAddress(host, port), loops, 1 << 20, InTheClear.TLS);
+            PeerListener listener = PeerListener.start(
+                    new InetSocketAddress(host, port), loops, 1 << 20, InTheClear.TLS, ConnectionBudget.unlimited());
             listener.add(new HealthStatusManager().getHealthService());
             return listener;
         }

@@ -26,6 +26,7 @@ import io.varve.proto.internal.v1.GroupForwardServiceGrpc;
 import io.varve.proto.v1.Outcome;
 import io.varve.transport.ChannelFactory;
 import io.varve.transport.ChannelSettings;
+import io.varve.transport.ConnectionBudget;
 import io.varve.transport.EventLoops;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -122,7 +123,11 @@ class PeerChannelsTest {
                         .isInstanceOf(StatusRuntimeException.class);
             }
             try (PeerListener back = PeerListener.start(
-                    new InetSocketAddress(address.host(), address.port()), loops, 1 << 20, InTheClear.TLS)) {
+                    new InetSocketAddress(address.host(), address.port()),
+                    loops,
+                    1 << 20,
+                    InTheClear.TLS,
+                    ConnectionBudget.unlimited())) {
                 back.add(new HealthStatusManager().getHealthService());
                 long begin = System.nanoTime();
                 while (!answers(channels.channel(1, Use.CALLS).orElseThrow())) {
@@ -133,7 +138,8 @@ class PeerChannelsTest {
     }
 
     private PeerListener listener() throws Exception {
-        return PeerListener.start(new InetSocketAddress("127.0.0.1", 0), loops, 1 << 20, InTheClear.TLS);
+        return PeerListener.start(
+                new InetSocketAddress("127.0.0.1", 0), loops, 1 << 20, InTheClear.TLS, ConnectionBudget.unlimited());
     }
 
     private PeerListener serving() throws Exception {

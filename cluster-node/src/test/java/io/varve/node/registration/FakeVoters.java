@@ -56,7 +56,7 @@ final class FakeVoters implements VoterPort {
     @Override
     public CompletableFuture<VoterAnswer<HeartbeatReply>> heartbeat(int voter, BrokerHeartbeat heartbeat) {
         heartbeats.add(heartbeat);
-        return answer(voter, new HeartbeatReply(1, false, false));
+        return answer(voter, new HeartbeatReply(1, false, false, 0, 0));
     }
 
     private <T> CompletableFuture<VoterAnswer<T>> answer(int voter, T given) {

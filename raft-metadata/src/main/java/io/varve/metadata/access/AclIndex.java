@@ -130,12 +130,7 @@ public final class AclIndex {
         }
     }
 
-    /** Returns whether the ACLs allow the client this operation on at least one resource of this type. */
-    public boolean isAllowedOnAny(ClientPrincipal client, Operation operation, Resource resource) {
-        return decideForAny(client, operation, resource).isAllowed();
-    }
-
-    /** Decides like {@link #isAllowedOnAny}, and also returns the ACL that decided. */
+    /** Decides whether the ACLs allow the client this operation on at least one resource of this type. */
     public Decision decideForAny(ClientPrincipal client, Operation operation, Resource resource) {
         Decision fixed = decideForAll(client);
         if (fixed != null) {

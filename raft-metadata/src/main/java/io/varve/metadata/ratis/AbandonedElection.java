@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.ratis;
 
-import java.util.Arrays;
-
 /**
  * Detects a candidate whose election has ended without a result. Ratis leaves it in that state if it cannot store its own vote, and starts no
  * further election, so a quorum of such voters would never get a leader. <i>Confined to the watchdog's thread.</i>
@@ -11,8 +9,6 @@ final class AbandonedElection {
     private static final String ELECTION_THREAD = "LeaderElection";
     /** A new candidate has no thread for a moment. */
     private static final int CHECKS = 3;
-
-    private static final int SPARE = 16;
 
     private final ThreadGroup threads;
     private int checks;
@@ -24,7 +20,7 @@ final class AbandonedElection {
 
     /** Returns whether several consecutive checks have found a candidate without an election. */
     boolean check(boolean isCandidate) {
-        checks = isCandidate && !isElecting() ? checks + 1 : 0;
+        checks = isCandidate && RatisShutdown.named(threads, ELECTION_THREAD).isEmpty() ? checks + 1 : 0;
         return checks >= CHECKS;
     }
 
@@ -33,11 +29,5 @@ final class AbandonedElection {
                 RaftStartException.Kind.TRANSIENT,
                 "its election has failed",
                 "an earlier line of the log has the cause");
-    }
-
-    private boolean isElecting() {
-        var present = new Thread[threads.activeCount() + SPARE];
-        return Arrays.stream(present, 0, threads.enumerate(present))
-                .anyMatch(thread -> thread.getName().contains(ELECTION_THREAD));
     }
 }

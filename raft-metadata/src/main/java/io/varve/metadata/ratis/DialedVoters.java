@@ -90,12 +90,11 @@ final class DialedVoters extends X509ExtendedTrustManager {
             dialed.voters.addAll(votersAt(dialed.address));
             var rpc = running.getRaftServer().getServerRpc();
             // Ratis blocks for up to six seconds while it closes a voter's connections.
-            var closing = new Thread(
-                    () -> dialed.voters.forEach(
-                            voter -> rpc.handleException(voter, new IOException("its certificate is revoked"), true)),
-                    "raft-revocation");
-            closing.setDaemon(true);
-            closing.start();
+            Thread.ofPlatform()
+                    .name("raft-revocation")
+                    .daemon()
+                    .start(() -> dialed.voters.forEach(
+                            voter -> rpc.handleException(voter, new IOException("its certificate is revoked"), true)));
         }
     }
 

@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import org.apache.ratis.util.AtomicFileOutputStream;
+import org.apache.ratis.util.FileUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -135,16 +136,7 @@ public final class RaftDirectory implements Closeable {
 
     /** Takes the lock, after checking that this voter may start here at all. */
     public static RaftDirectory open(Path directory, RaftIdentity identity, long freeSpaceMinBytes) throws IOException {
-        var present = IdentityFile.read(directory);
-        if (present.isEmpty()) {
-            throw new RaftStartException(
-                    Kind.NOT_FORMATTED,
-                    "the Raft directory " + directory + " is not formatted",
-                    "format it with varve node format");
-        }
-        if (!present.get().identity().equals(identity)) {
-            throw foreign(directory, present.get().identity(), identity);
-        }
+        RaftFormat present = requireFormat(directory, identity);
         RaftRecovery.requireFinished(directory);
         checkGroups(directory, identity);
         if (Files.exists(directory.resolve(EVER_STARTED)) && !Files.isDirectory(group(directory, identity))) {
@@ -156,7 +148,7 @@ public final class RaftDirectory implements Closeable {
         RaftSpace.require(directory, freeSpaceMinBytes);
         var lock = lock(directory);
         try {
-            return underLock(directory, present.get(), lock);
+            return underLock(directory, present, lock);
         } catch (IOException | RuntimeException e) {
             lock.close();
             throw e;
@@ -177,6 +169,19 @@ public final class RaftDirectory implements Closeable {
             voters = VoterSet.NONE;
         }
         return new RaftDirectory(directory, format, voters, KnownIncarnations.none(directory), null);
+    }
+
+    /** Returns the directory's format, and throws unless it was formatted for this identity. */
+    static RaftFormat requireFormat(Path directory, RaftIdentity identity) throws IOException {
+        var present = IdentityFile.read(directory)
+                .orElseThrow(() -> new RaftStartException(
+                        Kind.NOT_FORMATTED,
+                        "the Raft directory " + directory + " is not formatted",
+                        "format it with varve node format"));
+        if (!present.identity().equals(identity)) {
+            throw foreign(directory, present.identity(), identity);
+        }
+        return present;
     }
 
     private static void checkGroups(Path directory, RaftIdentity identity) throws IOException {
@@ -409,14 +414,8 @@ public final class RaftDirectory implements Closeable {
 
     /** Deletes the files of a first start that was interrupted before it stored a term or vote. */
     void removeUnusedGroup() throws IOException {
-        var group = group();
-        if (!firstStart() || !Files.isDirectory(group) || Files.exists(current().resolve(TermFile.NAME))) {
-            return;
-        }
-        try (var entries = Files.walk(group)) {
-            for (var entry : entries.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(entry);
-            }
+        if (firstStart() && hasGroup() && !Files.exists(current().resolve(TermFile.NAME))) {
+            FileUtils.deleteFully(group());
         }
     }
 
@@ -445,7 +444,7 @@ public final class RaftDirectory implements Closeable {
         return directory.resolve(identity.clusterId().toString());
     }
 
-    static RaftStartException foreign(Path directory, RaftIdentity present, RaftIdentity expected) {
+    private static RaftStartException foreign(Path directory, RaftIdentity present, RaftIdentity expected) {
         var what = !present.clusterId().equals(expected.clusterId())
                 ? "cluster " + Uuids.toText(present.clusterId()) + ", but this is cluster "
                         + Uuids.toText(expected.clusterId())

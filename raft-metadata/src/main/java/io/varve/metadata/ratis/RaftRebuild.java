@@ -14,17 +14,10 @@ import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
  * Rebuilds the Raft directory of a voter that has lost state, so that it has everything up to one entry and has voted in that entry's term. An
  * interrupted rebuild is repeated before the voter starts.
  */
-final class RaftRebuild {
-
+record RaftRebuild(RaftDirectory directory) {
     static final String UNFINISHED = "rebuilding";
     private static final String BEGUN = "begun";
     static final String CONFIGURATION = "raft-meta.conf";
-
-    private final RaftDirectory directory;
-
-    RaftRebuild(RaftDirectory directory) {
-        this.directory = directory;
-    }
 
     static boolean isUnfinished(RaftDirectory directory) {
         return Files.exists(directory.root().resolve(UNFINISHED));

@@ -30,17 +30,6 @@ public record RaftSettings(
         initialVoters = List.copyOf(initialVoters);
     }
 
-    /** Creates settings without TLS. */
-    public RaftSettings(
-            RaftIdentity identity,
-            Path directory,
-            String bindHost,
-            int bindPort,
-            List<Voter> initialVoters,
-            Tuning tuning) {
-        this(identity, directory, bindHost, bindPort, initialVoters, tuning, Optional.empty());
-    }
-
     /** A voter and its Raft address. */
     public record Voter(int nodeId, UUID directoryId, String host, int port) {}
 

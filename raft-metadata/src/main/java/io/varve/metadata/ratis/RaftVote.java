@@ -2,16 +2,15 @@
 package io.varve.metadata.ratis;
 
 import io.varve.metadata.VoterSet;
-import io.varve.metadata.ratis.RaftStartException.Kind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import org.apache.ratis.util.FileUtils;
 
 /**
  * Converts an observer's Raft directory into a voter's and back, while the directory is not in use.
@@ -35,11 +34,11 @@ public final class RaftVote {
      */
     public static void give(Path directory, RaftIdentity identity, VoterSet voters) throws IOException {
         try (var lock = RaftDirectory.lock(directory)) {
-            var present = present(directory, identity);
+            var present = RaftDirectory.requireFormat(directory, identity);
             if (present.votes()) {
                 throw new IllegalStateException("node " + identity.nodeId() + " is already a voter in " + directory);
             }
-            clear(RaftDirectory.group(directory, identity));
+            FileUtils.deleteFully(RaftDirectory.group(directory, identity));
             for (var name : LEFT_OVER) {
                 Files.deleteIfExists(directory.resolve(name));
             }
@@ -52,7 +51,7 @@ public final class RaftVote {
     /** Makes this node an observer. Its log is kept until it becomes a voter again. */
     public static void giveUp(Path directory, RaftIdentity identity) throws IOException {
         try (var lock = RaftDirectory.lock(directory)) {
-            var present = present(directory, identity);
+            var present = RaftDirectory.requireFormat(directory, identity);
             IdentityFile.write(directory, new RaftFormat(identity, List.of(), present.diskId(), Optional.empty()));
         }
     }
@@ -66,7 +65,7 @@ public final class RaftVote {
             Path aside = directory.resolve(DAMAGED);
             Path group = RaftDirectory.group(directory, identity);
             if (Files.exists(group)) {
-                clear(aside);
+                FileUtils.deleteFully(aside);
             }
             Files.createDirectories(aside);
             IdentityFile.write(directory, new RaftFormat(identity, List.of(), UUID.randomUUID(), Optional.empty()));
@@ -79,29 +78,6 @@ public final class RaftVote {
             }
             RaftFiles.forceDirectory(aside);
             RaftFiles.forceDirectory(directory);
-        }
-    }
-
-    private static RaftFormat present(Path directory, RaftIdentity identity) throws IOException {
-        var present = IdentityFile.read(directory)
-                .orElseThrow(() -> new RaftStartException(
-                        Kind.NOT_FORMATTED,
-                        "the Raft directory " + directory + " is not formatted",
-                        "format it with varve node format"));
-        if (!present.identity().equals(identity)) {
-            throw RaftDirectory.foreign(directory, present.identity(), identity);
-        }
-        return present;
-    }
-
-    private static void clear(Path group) throws IOException {
-        if (!Files.isDirectory(group)) {
-            return;
-        }
-        try (var entries = Files.walk(group)) {
-            for (var entry : entries.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(entry);
-            }
         }
     }
 }

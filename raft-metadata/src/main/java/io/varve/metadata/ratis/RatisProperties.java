@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.ratis;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.RaftConfigKeys;
@@ -47,8 +46,8 @@ final class RatisProperties {
 
     private static void elections(RaftProperties p, RaftSettings settings, boolean sole) {
         var tuning = settings.tuning();
-        Rpc.setTimeoutMin(p, time(tuning.electionTimeoutMin()));
-        Rpc.setTimeoutMax(p, time(tuning.electionTimeoutMax()));
+        Rpc.setTimeoutMin(p, millis(tuning.electionTimeoutMin().toMillis()));
+        Rpc.setTimeoutMax(p, millis(tuning.electionTimeoutMax().toMillis()));
         // A sole voter need not wait. Otherwise the other voters need time to start their election timers.
         Rpc.setFirstElectionTimeoutMin(p, millis(sole ? 1 : 100));
         Rpc.setFirstElectionTimeoutMax(p, millis(sole ? 2 : 300));
@@ -120,10 +119,6 @@ final class RatisProperties {
         RaftServerConfigKeys.ThreadPool.setServerSize(p, THREADS);
         RaftServerConfigKeys.ThreadPool.setClientCached(p, false);
         RaftServerConfigKeys.ThreadPool.setClientSize(p, THREADS);
-    }
-
-    private static TimeDuration time(Duration d) {
-        return TimeDuration.valueOf(d.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private static TimeDuration millis(long millis) {

@@ -55,6 +55,7 @@ public final class RatisQuorum implements MetadataQuorum {
 
     private final RaftGroupId group;
     private final RaftServer server;
+    private final RaftServer.Division division;
     private final MetaStateMachine stateMachine;
     private final Listeners listeners;
     private final RaftDirectory directory;
@@ -71,9 +72,10 @@ public final class RatisQuorum implements MetadataQuorum {
     // Volatile: closed by any thread, read by all.
     private volatile boolean closed;
 
-    RatisQuorum(RaftServer server, RaftGroupId group, Parts parts, RaftSettings.Tuning tuning) {
-        this.server = server;
-        this.group = group;
+    RatisQuorum(RaftServer.Division division, Parts parts, RaftSettings.Tuning tuning) {
+        this.division = division;
+        this.server = division.getRaftServer();
+        this.group = division.getMemberId().getGroupId();
         this.stateMachine = parts.stateMachine();
         this.listeners = parts.listeners();
         this.directory = parts.directory();
@@ -82,7 +84,7 @@ public final class RatisQuorum implements MetadataQuorum {
         this.gate = parts.gate();
         this.election = parts.election();
         this.watchdog = new Watchdog(new Division(), tuning.snapshotInterval());
-        this.connections = new VoterConnections(server, group);
+        this.connections = new VoterConnections(division);
     }
 
     record Parts(
@@ -133,7 +135,7 @@ public final class RatisQuorum implements MetadataQuorum {
 
     private CompletableFuture<ApplyReply> append(byte[] bytes) {
         try {
-            if (closed || !server.getDivision(group).getInfo().isLeader()) {
+            if (closed || !division.getInfo().isLeader()) {
                 return CompletableFuture.failedFuture(Rejections.notLeader(leader().nodeId()));
             }
             return server.submitClientRequestAsync(request(bytes)).handle(RatisQuorum::reply);
@@ -180,25 +182,15 @@ public final class RatisQuorum implements MetadataQuorum {
 
     @Override
     public LeaderInfo leader() {
-        try {
-            var info = server.getDivision(group).getInfo();
-            var leader = info.getLeaderId();
-            return new LeaderInfo(
-                    leader == null ? 0 : nodeId(leader),
-                    info.getCurrentTerm(),
-                    info.isLeader() && info.isLeaderReady());
-        } catch (IOException e) {
-            return new LeaderInfo(0, 0, false);
-        }
+        var info = division.getInfo();
+        var leader = info.getLeaderId();
+        return new LeaderInfo(
+                leader == null ? 0 : nodeId(leader), info.getCurrentTerm(), info.isLeader() && info.isLeaderReady());
     }
 
     @Override
     public Backlog flushes() {
-        try {
-            return DivisionState.flushes(division());
-        } catch (IOException e) {
-            return Backlog.NONE;
-        }
+        return DivisionState.flushes(division);
     }
 
     @Override
@@ -221,15 +213,11 @@ public final class RatisQuorum implements MetadataQuorum {
 
     @Override
     public QuorumState state() {
-        try {
-            return DivisionState.of(server.getDivision(group), leader(), stateMachine.snapshotImageIndex());
-        } catch (IOException e) {
-            return MetadataQuorum.super.state();
-        }
+        return DivisionState.of(division, leader(), stateMachine.snapshotImageIndex());
     }
 
-    RaftServer.Division division() throws IOException {
-        return server.getDivision(group);
+    RaftServer.Division division() {
+        return division;
     }
 
     static int nodeId(RaftPeerId peer) {
@@ -359,7 +347,6 @@ public final class RatisQuorum implements MetadataQuorum {
     /** A plain close of the leader would cost the others an election timeout. */
     private void transferLeadership() {
         try {
-            var division = server.getDivision(group);
             if (!division.getInfo().isLeader() || listeners.hasFailed()) { // Ratis closes a log that has failed.
                 return;
             }
@@ -399,20 +386,12 @@ public final class RatisQuorum implements MetadataQuorum {
 
         @Override
         public boolean alive() {
-            try {
-                return closed || server.getDivision(group).getInfo().isAlive();
-            } catch (IOException e) {
-                return false;
-            }
+            return closed || division.getInfo().isAlive();
         }
 
         @Override
         public boolean closing() {
-            try {
-                return division().getInfo().getLifeCycleState() == LifeCycle.State.CLOSING;
-            } catch (IOException e) {
-                return false;
-            }
+            return division.getInfo().getLifeCycleState() == LifeCycle.State.CLOSING;
         }
 
         @Override
@@ -428,12 +407,8 @@ public final class RatisQuorum implements MetadataQuorum {
 
         @Override
         public void checkElection() {
-            try {
-                if (election.check(!closed && division().getInfo().isCandidate())) {
-                    listeners.fatal(AbandonedElection.failure());
-                }
-            } catch (IOException e) {
-                LOG.debug("the division has stopped", e); // The watchdog reports that.
+            if (election.check(!closed && division.getInfo().isCandidate())) {
+                listeners.fatal(AbandonedElection.failure());
             }
         }
 
@@ -447,13 +422,7 @@ public final class RatisQuorum implements MetadataQuorum {
 
         @Override
         public long position() {
-            try {
-                return closed
-                        ? Long.MAX_VALUE
-                        : server.getDivision(group).getRaftLog().getLastCommittedIndex();
-            } catch (IOException e) {
-                return Long.MAX_VALUE;
-            }
+            return closed ? Long.MAX_VALUE : division.getRaftLog().getLastCommittedIndex();
         }
 
         @Override

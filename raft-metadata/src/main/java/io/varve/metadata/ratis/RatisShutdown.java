@@ -7,7 +7,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.LifeCycle;
 import org.slf4j.Logger;
@@ -16,9 +15,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Closes the Ratis server without two delays that would dominate a node's shutdown: the log writer's one-second poll of its empty queue, and the
  * two-second quiet period of the network threads.
+ *
+ * @param threads all threads that this server created, and no others
  */
-final class RatisShutdown {
-
+record RatisShutdown(RaftServer.Division division, ThreadGroup threads, InetSocketAddress address) {
     private static final Logger LOG = LoggerFactory.getLogger(RatisShutdown.class);
     private static final String LOG_WRITER = "SegmentedRaftLogWorker";
     static final String CACHE_EVICTOR = "cacheEviction";
@@ -29,25 +29,9 @@ final class RatisShutdown {
 
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-    private final RaftServer server;
-    private final RaftGroupId group;
-    private final ThreadGroup threads;
-    private final InetSocketAddress address;
-
-    /** @param threads all threads that this server created, and no others */
-    RatisShutdown(RaftServer server, RaftGroupId group, ThreadGroup threads, InetSocketAddress address) {
-        this.server = server;
-        this.group = group;
-        this.threads = threads;
-        this.address = address;
-    }
-
     /** Returns when the log is closed and the address free, or after five seconds. */
-    void run() throws IOException {
-        var division = server.getDivision(group);
-        var closer = new Thread(this::close, "raft-close");
-        closer.setDaemon(true);
-        closer.start();
+    void run() {
+        var closer = Thread.ofPlatform().name("raft-close").daemon().start(this::close);
         long deadline = System.nanoTime() + LIMIT_NANOS;
         long wakeAt = Long.MAX_VALUE;
         while (closer.isAlive() && System.nanoTime() - deadline < 0) {
@@ -74,7 +58,7 @@ final class RatisShutdown {
         }
     }
 
-    private static List<Thread> named(ThreadGroup threads, String part) {
+    static List<Thread> named(ThreadGroup threads, String part) {
         var present = new Thread[threads.activeCount() + SPARE];
         return Arrays.stream(present, 0, threads.enumerate(present))
                 .filter(thread -> thread.getName().contains(part))
@@ -96,7 +80,7 @@ final class RatisShutdown {
     private void close() {
         try {
             stopCacheEvictor(threads);
-            server.close();
+            division.getRaftServer().close();
         } catch (IOException e) {
             LOG.warn("closing the Raft server failed", e);
         }

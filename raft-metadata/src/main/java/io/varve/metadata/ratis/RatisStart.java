@@ -80,7 +80,8 @@ final class RatisStart {
     }
 
     private static RatisQuorum startIn(RaftSettings settings, RaftDirectory directory) throws IOException {
-        checkAddress(settings);
+        var address = new InetSocketAddress(settings.bindHost(), settings.bindPort());
+        bindBriefly(address); // Fails early, because Ratis would log a stack trace.
         VoterNames.use();
         directory.removeUnusedGroup();
         boolean again = directory.hasGroup();
@@ -120,11 +121,10 @@ final class RatisStart {
         var division = server.getDivision(group);
         filter.compareWith(division);
         dialed.ifPresent(voters -> voters.attach(division));
-        var shutdown = new RatisShutdown(
-                server, group, threads, new InetSocketAddress(settings.bindHost(), settings.bindPort()));
+        var shutdown = new RatisShutdown(division, threads, address);
         var parts = new RatisQuorum.Parts(
                 stateMachine, listeners, directory, shutdown, filter, gate, new AbandonedElection(threads));
-        return new RatisQuorum(server, group, parts, settings.tuning());
+        return new RatisQuorum(division, parts, settings.tuning());
     }
 
     private static boolean isSole(RaftSettings settings, RaftDirectory directory) {
@@ -161,11 +161,6 @@ final class RatisStart {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("interrupted while the metadata quorum was starting");
         }
-    }
-
-    /** Fails early on an unusable address, for which Ratis would log a stack trace. */
-    private static void checkAddress(RaftSettings settings) throws IOException {
-        bindBriefly(new InetSocketAddress(settings.bindHost(), settings.bindPort()));
     }
 
     /** Binds and releases the address, and throws if that fails. */

@@ -61,16 +61,13 @@ final class RequestGate implements ServerInterceptor, QuorumListener {
     }
 
     private static @Nullable RaftRpcRequestProto header(Object message) {
-        if (message instanceof AppendEntriesRequestProto append) {
-            return append.getServerRequest();
-        } else if (message instanceof InstallSnapshotRequestProto snapshot) {
-            return snapshot.getServerRequest();
-        } else if (message instanceof RequestVoteRequestProto vote) {
-            return vote.getServerRequest();
-        } else if (message instanceof StartLeaderElectionRequestProto transfer) {
-            return transfer.getServerRequest();
-        }
-        return null;
+        return switch (message) {
+            case AppendEntriesRequestProto append -> append.getServerRequest();
+            case InstallSnapshotRequestProto snapshot -> snapshot.getServerRequest();
+            case RequestVoteRequestProto vote -> vote.getServerRequest();
+            case StartLeaderElectionRequestProto transfer -> transfer.getServerRequest();
+            default -> null;
+        };
     }
 
     @Override

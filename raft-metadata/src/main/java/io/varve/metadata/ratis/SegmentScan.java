@@ -2,6 +2,7 @@
 package io.varve.metadata.ratis;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -158,7 +159,7 @@ final class SegmentScan {
     private @Nullable LogEntryProto entryAt(int at, int end) {
         var crc = new CRC32C();
         crc.update(bytes, at, end - CRC_LENGTH - at);
-        if ((int) crc.getValue() != intAt(end - CRC_LENGTH)) {
+        if ((int) crc.getValue() != ByteBuffer.wrap(bytes).getInt(end - CRC_LENGTH)) {
             return null;
         }
         int from = at + varintLength(at);
@@ -184,12 +185,5 @@ final class SegmentScan {
             value |= (bytes[at + i] & 0x7fL) << (7 * i);
         }
         return value;
-    }
-
-    private int intAt(int at) {
-        return (bytes[at] & 0xff) << 24
-                | (bytes[at + 1] & 0xff) << 16
-                | (bytes[at + 2] & 0xff) << 8
-                | (bytes[at + 3] & 0xff);
     }
 }

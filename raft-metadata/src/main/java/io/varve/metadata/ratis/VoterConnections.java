@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
-import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
@@ -36,8 +35,7 @@ final class VoterConnections implements AutoCloseable {
     private static final long SILENT_MILLIS = 1_000;
     private static final int CONNECT_MILLIS = 500;
 
-    private final RaftServer server;
-    private final RaftGroupId group;
+    private final RaftServer.Division division;
 
     /** It has its own thread, because Ratis waits up to six seconds for the old connections to close. */
     private final SteadyTimer timer = new SteadyTimer("raft-connections", TaskWatch.NONE);
@@ -53,9 +51,8 @@ final class VoterConnections implements AutoCloseable {
      */
     private record Stall(long commitIndex, int checks, int limit) {}
 
-    VoterConnections(RaftServer server, RaftGroupId group) {
-        this.server = server;
-        this.group = group;
+    VoterConnections(RaftServer.Division division) {
+        this.division = division;
         timer.every("checking the connections to other voters", PERIOD, this::check);
     }
 
@@ -64,19 +61,13 @@ final class VoterConnections implements AutoCloseable {
             skipped++;
             return;
         }
-        RaftServer.Division division;
-        try {
-            division = server.getDivision(group);
-        } catch (IOException e) {
-            return; // The watchdog reports a division that is gone.
-        }
         if (!division.getInfo().isAlive()) {
             return;
         }
         Map<RaftPeerId, Stall> next = new HashMap<>();
         for (RaftPeer peer : division.getGroup().getPeers()) {
-            long commitIndex = commitIndex(division, peer);
-            if (peer.getId().equals(division.getId()) || !isStalled(division, peer, commitIndex)) {
+            long commitIndex = commitIndex(peer);
+            if (peer.getId().equals(division.getId()) || !isStalled(peer, commitIndex)) {
                 continue;
             }
             Stall before = stalls.get(peer.getId());
@@ -85,7 +76,9 @@ final class VoterConnections implements AutoCloseable {
                     : new Stall(commitIndex, 1, FIRST_LIMIT);
             if (stall.checks() >= stall.limit() && accepts(peer.getAddress()) && !timer.isShutdown()) {
                 LOG.debug("voter {} is making no progress; reconnecting to it", peer.getId());
-                server.getServerRpc().handleException(peer.getId(), new IOException("no progress"), true);
+                division.getRaftServer()
+                        .getServerRpc()
+                        .handleException(peer.getId(), new IOException("no progress"), true);
                 stall = new Stall(commitIndex, 0, Math.min(MAX_LIMIT, 2 * stall.limit()));
             }
             next.put(peer.getId(), stall);
@@ -97,7 +90,7 @@ final class VoterConnections implements AutoCloseable {
      * Votes, heartbeats and entries can be lost separately. A follower behind the log's start gets a snapshot, which may take long
      * and shows as no progress.
      */
-    private static boolean isStalled(RaftServer.Division division, RaftPeer peer, long commitIndex) {
+    private boolean isStalled(RaftPeer peer, long commitIndex) {
         var info = division.getInfo();
         if (!info.isLeader()) {
             return info.getLeaderId() == null;
@@ -110,7 +103,7 @@ final class VoterConnections implements AutoCloseable {
                                         && follower.getLastRpcElapsedTimeMs() > SILENT_MILLIS);
     }
 
-    private static long commitIndex(RaftServer.Division division, RaftPeer peer) {
+    private long commitIndex(RaftPeer peer) {
         return division.getCommitInfos().stream()
                 .filter(info -> info.getServer().getId().equals(peer.getId().toByteString()))
                 .mapToLong(CommitInfoProto::getCommitIndex)

@@ -33,11 +33,7 @@ public final class SteadyTimer extends ScheduledThreadPoolExecutor {
 
     /** @param name the name of the daemon thread */
     public SteadyTimer(String name, TaskWatch watch) {
-        super(1, task -> {
-            Thread thread = new Thread(task, name);
-            thread.setDaemon(true);
-            return thread;
-        });
+        super(1, Thread.ofPlatform().name(name).daemon().factory());
         this.name = name;
         this.watch = watch;
     }

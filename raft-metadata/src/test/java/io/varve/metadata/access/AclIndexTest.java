@@ -89,7 +89,7 @@ class AclIndexTest {
                         .as("seed %d: %s %s %s %s in %s", seed, client, operation, resource, name, image.rules())
                         .isEqualTo(expected);
                 if (expected && !name.equals("__varve")) {
-                    assertThat(rules.isAllowedOnAny(client, operation, resource))
+                    assertThat(rules.decideForAny(client, operation, resource).isAllowed())
                             .as("seed %d: %s %s any %s in %s", seed, client, operation, resource, image.rules())
                             .isTrue();
                 }
@@ -105,13 +105,16 @@ class AclIndexTest {
         var allow = new AclEntry("User:x", "*", Resource.RESOURCE_TOPIC, "ab", true, Operation.OPERATION_WRITE, true);
         var image = SecurityImage.EMPTY.plus(allow);
         var client = new ClientPrincipal("User:x", "10.0.0.1");
-        assertThat(new AclIndex(image).isAllowedOnAny(client, Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC))
+        assertThat(new AclIndex(image)
+                        .decideForAny(client, Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC)
+                        .isAllowed())
                 .isTrue();
         for (String covering : List.of("a", "ab")) {
             var deny = new AclEntry(
                     "User:*", "*", Resource.RESOURCE_TOPIC, covering, true, Operation.OPERATION_ALL, false);
             assertThat(new AclIndex(image.plus(deny))
-                            .isAllowedOnAny(client, Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC))
+                            .decideForAny(client, Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC)
+                            .isAllowed())
                     .as(covering)
                     .isFalse();
         }

@@ -172,7 +172,7 @@ class BrokerLifecycleTest {
     @Test
     void shouldMeasureItsLeaseFromWhenTheAnsweredHeartbeatWasSent() {
         var sent = node.becomeUnfenced(); // sent at 3 ms
-        assertThat(lifecycle.onHeartbeatAnswered(sent.request(), new HeartbeatReply(1, false, false), 900 * MS))
+        assertThat(lifecycle.onHeartbeatAnswered(sent.request(), new HeartbeatReply(1, false, false, 0, 0), 900 * MS))
                 .isEmpty();
         assertThat(lifecycle.hasLease(2_403 * MS)).isTrue();
         assertThat(lifecycle.hasLease(2_404 * MS)).isFalse();
@@ -182,10 +182,11 @@ class BrokerLifecycleTest {
         assertThat(lifecycle.onTick(2_405 * MS)).doesNotContain(new Isolated());
         // A response to an old heartbeat does not renew the lease.
         var late = LifecycleScript.heartbeat(lifecycle.onTick(3_500 * MS));
-        assertThat(lifecycle.onHeartbeatAnswered(late.request(), new HeartbeatReply(1, false, false), 6_000 * MS))
+        assertThat(lifecycle.onHeartbeatAnswered(late.request(), new HeartbeatReply(1, false, false, 0, 0), 6_000 * MS))
                 .isEmpty();
         var fresh = LifecycleScript.heartbeat(lifecycle.onTick(6_100 * MS));
-        assertThat(lifecycle.onHeartbeatAnswered(fresh.request(), new HeartbeatReply(1, false, false), 6_101 * MS))
+        assertThat(lifecycle.onHeartbeatAnswered(
+                        fresh.request(), new HeartbeatReply(1, false, false, 0, 0), 6_101 * MS))
                 .containsExactly(new Connected());
     }
 
@@ -195,12 +196,12 @@ class BrokerLifecycleTest {
         var image = node.image().plus(new ControllerRecord(new ControllerImage(3, uuid("c"), 9)));
         var toNew = LifecycleScript.heartbeat(lifecycle.onApplied(epoch + 1, image, 10 * MS));
         assertThat(toNew.to()).as("the metadata names it").isEqualTo(3);
-        assertThat(lifecycle.onHeartbeatAnswered(sent.request(), new HeartbeatReply(8, false, false), 20 * MS))
+        assertThat(lifecycle.onHeartbeatAnswered(sent.request(), new HeartbeatReply(8, false, false, 0, 0), 20 * MS))
                 .isEmpty();
         assertThat(lifecycle.hasLease(2_404 * MS)).as("that was no answer").isFalse();
         assertThat(lifecycle.controller()).isEqualTo(3);
         // and if the one it asks turns out to be deposed, it asks the next
-        assertThat(lifecycle.onHeartbeatAnswered(toNew.request(), new HeartbeatReply(8, false, false), 20 * MS))
+        assertThat(lifecycle.onHeartbeatAnswered(toNew.request(), new HeartbeatReply(8, false, false, 0, 0), 20 * MS))
                 .isEmpty();
         assertThat(LifecycleScript.heartbeat(lifecycle.onTick(120 * MS)).to()).isEqualTo(1);
     }
@@ -216,18 +217,18 @@ class BrokerLifecycleTest {
     @Test
     void shouldNotRenewItsLeaseByTheWordOfAControllerThatFencedIt() {
         var sent = node.becomeUnfenced(); // sent at 3 ms
-        lifecycle.onHeartbeatAnswered(sent.request(), new HeartbeatReply(1, false, false, epoch), 10 * MS);
+        lifecycle.onHeartbeatAnswered(sent.request(), new HeartbeatReply(1, false, false, epoch, 0), 10 * MS);
         var second = LifecycleScript.heartbeat(lifecycle.onTick(600 * MS));
-        lifecycle.onHeartbeatAnswered(second.request(), new HeartbeatReply(1, true, false, epoch + 2), 610 * MS);
+        lifecycle.onHeartbeatAnswered(second.request(), new HeartbeatReply(1, true, false, epoch + 2, 0), 610 * MS);
         assertThat(lifecycle.hasLease(2_404 * MS)).isFalse();
         // The node is unfenced again, but has applied neither change.
         var third = LifecycleScript.heartbeat(lifecycle.onTick(1_200 * MS));
-        lifecycle.onHeartbeatAnswered(third.request(), new HeartbeatReply(1, false, false, epoch + 2), 1_210 * MS);
+        lifecycle.onHeartbeatAnswered(third.request(), new HeartbeatReply(1, false, false, epoch + 2, 0), 1_210 * MS);
         assertThat(lifecycle.hasLease(2_404 * MS)).isFalse();
         node.fenced();
         lifecycle.onApplied(epoch + 2, node.image(), 1_300 * MS);
         var fourth = LifecycleScript.heartbeat(lifecycle.onTick(1_800 * MS));
-        lifecycle.onHeartbeatAnswered(fourth.request(), new HeartbeatReply(1, false, false, epoch + 2), 1_810 * MS);
+        lifecycle.onHeartbeatAnswered(fourth.request(), new HeartbeatReply(1, false, false, epoch + 2, 0), 1_810 * MS);
         assertThat(lifecycle.hasLease(4_200 * MS)).isTrue();
     }
 

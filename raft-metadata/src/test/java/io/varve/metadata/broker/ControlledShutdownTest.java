@@ -21,7 +21,7 @@ class ControlledShutdownTest {
     private final BrokerLifecycle lifecycle = node.lifecycle;
 
     private static HeartbeatReply reply(boolean mayStop) {
-        return new HeartbeatReply(1, false, mayStop);
+        return new HeartbeatReply(1, false, mayStop, 0, 0);
     }
 
     @Test
@@ -45,9 +45,9 @@ class ControlledShutdownTest {
     @Test
     void shouldIgnoreADeposedControllersPermissionToStop() {
         var before = node.becomeUnfenced();
-        lifecycle.onHeartbeatAnswered(before.request(), new HeartbeatReply(5, false, false), 4 * MS);
+        lifecycle.onHeartbeatAnswered(before.request(), new HeartbeatReply(5, false, false, 0, 0), 4 * MS);
         var asked = LifecycleScript.heartbeat(lifecycle.onShutdownWanted(10 * MS));
-        assertThat(lifecycle.onHeartbeatAnswered(asked.request(), new HeartbeatReply(4, false, true), 11 * MS))
+        assertThat(lifecycle.onHeartbeatAnswered(asked.request(), new HeartbeatReply(4, false, true, 0, 0), 11 * MS))
                 .isEmpty();
         assertThat(lifecycle.state()).isEqualTo(State.LEAVING);
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -38,7 +39,13 @@ class OverlappingAppendsTest {
         var tuning = new RaftSettings.Tuning(
                 Duration.ofMinutes(5), Duration.ofMinutes(6), Duration.ofHours(1), 20_000, 1 << 20);
         var settings = new RaftSettings(
-                new RaftIdentity(group.getUuid(), 1, new UUID(1, 2)), directory, "127.0.0.1", 0, List.of(), tuning);
+                new RaftIdentity(group.getUuid(), 1, new UUID(1, 2)),
+                directory,
+                "127.0.0.1",
+                0,
+                List.of(),
+                tuning,
+                Optional.empty());
         try (RaftServer follower = RaftServer.newBuilder()
                 .setServerId(peer("follower").getId())
                 .setGroup(RaftGroup.valueOf(group, peer("follower"), peer("leader")))

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -46,7 +47,7 @@ class ThreeVotersTest {
             var identity = new RaftIdentity(World.uuid("cluster"), v.nodeId(), v.directoryId());
             var root = directory.resolve("node" + v.nodeId());
             RaftDirectory.format(root, identity);
-            settings.add(new RaftSettings(identity, root, v.host(), v.port(), list, SNAPSHOT_OFTEN));
+            settings.add(new RaftSettings(identity, root, v.host(), v.port(), list, SNAPSHOT_OFTEN, Optional.empty()));
         }
         for (var s : settings) {
             voters.add(Voter.start(s));

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -60,7 +61,8 @@ final class Voter implements AutoCloseable {
                 "127.0.0.1",
                 port,
                 List.of(new RaftSettings.Voter(identity.nodeId(), identity.directoryId(), "127.0.0.1", port)),
-                RaftSettings.Tuning.DEFAULT);
+                RaftSettings.Tuning.DEFAULT,
+                Optional.empty());
     }
 
     /** Starts without waiting. */

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -50,7 +51,13 @@ final class VoterGroup implements AutoCloseable {
             settings.put(
                     v.nodeId(),
                     new RaftSettings(
-                            identity, root, v.host(), Objects.requireNonNull(bound.get(v.nodeId())), voters, tuning));
+                            identity,
+                            root,
+                            v.host(),
+                            Objects.requireNonNull(bound.get(v.nodeId())),
+                            voters,
+                            tuning,
+                            Optional.empty()));
         }
     }
 
@@ -64,7 +71,9 @@ final class VoterGroup implements AutoCloseable {
         RaftDirectory.format(root, identity, List.of());
         RaftVote.give(root, identity, voter(leader()).quorum.voters());
         var tuning = settings.firstEntry().getValue().tuning();
-        settings.put(id, new RaftSettings(identity, root, "127.0.0.1", Voter.freePort(), List.of(), tuning));
+        settings.put(
+                id,
+                new RaftSettings(identity, root, "127.0.0.1", Voter.freePort(), List.of(), tuning, Optional.empty()));
         start(id);
         return named(id);
     }

@@ -8,6 +8,7 @@ import io.varve.metadata.VoterSet;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -93,7 +94,8 @@ class VotersInAnyOrderTest {
                             old.bindHost(),
                             Voter.freePort(),
                             old.initialVoters(),
-                            old.tuning()));
+                            old.tuning(),
+                            Optional.empty()));
                     watch(former);
                     group.voter(leader(group)).create("former" + step);
                     former.quorum.kill();

@@ -69,7 +69,8 @@ class ControllerLoopTest {
                 "127.0.0.1",
                 port,
                 List.of(new RaftSettings.Voter(1, IDENTITY.directoryId(), "127.0.0.1", port)),
-                RaftSettings.Tuning.DEFAULT));
+                RaftSettings.Tuning.DEFAULT,
+                Optional.empty()));
         controller = ControllerLoop.start(
                 LoopThread.factory(),
                 quorum,

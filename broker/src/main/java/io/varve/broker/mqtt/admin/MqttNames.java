@@ -38,28 +38,24 @@ final class MqttNames {
     }
 
     static Error noSession(String clientId) {
-        return error(
+        return Refusals.of(
                 ErrorReason.ERROR_REASON_RESOURCE_NOT_FOUND,
                 "there is no MQTT session " + quoted(clientId),
                 "list the sessions with varve mqtt session list; a clean session ends when its client disconnects");
     }
 
     static Error sharedStays(String filter) {
-        return error(
+        return Refusals.of(
                 ErrorReason.ERROR_REASON_INVALID_REQUEST,
                 quoted(filter) + " names a shared subscription, which ends only with its last member",
                 "delete the sessions of its members, which varve mqtt session describe lists");
     }
 
     static Error noRetained(String name) {
-        return error(
+        return Refusals.of(
                 ErrorReason.ERROR_REASON_RESOURCE_NOT_FOUND,
                 "there is no retained message for " + quoted(name),
                 "list the retained messages with varve mqtt retained list");
-    }
-
-    private static Error error(ErrorReason reason, String message, String hint) {
-        return Refusals.of(reason, message, hint);
     }
 
     private static String quoted(String text) {

@@ -29,7 +29,6 @@ import io.varve.storage.Durability;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
@@ -52,9 +51,7 @@ record RouteAdmin(AdminContext context, PartitionQueries offsets, AuditLog audit
         }
         MetadataImage image = context.image().get();
 
-        TopicImage topic = image.topic(request.getTopic())
-                .orElseThrow(() ->
-                        new BrokerException(AdminErrors.unknownPartition(Optional.empty(), request.getTopic(), 0)));
+        TopicImage topic = AdminErrors.requireTopic(image, request.getTopic());
         if (!request.getForce() && !topic.internal()) { // The machine refuses an internal topic, even with force.
             requireLossless(topic);
         }

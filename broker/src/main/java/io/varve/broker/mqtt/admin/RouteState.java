@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.varve.broker.admin.AdminContext;
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Futures;
 import io.varve.broker.mqtt.MqttViews;
 import io.varve.broker.state.Omission;
 import io.varve.broker.state.StateKind;
@@ -23,7 +24,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 
 /** Copies the routes whose topics exist, in their order. <i>Thread-safe.</i> */
 record RouteState(AdminContext context) implements StateKind {
@@ -82,7 +82,7 @@ record RouteState(AdminContext context) implements StateKind {
                 leftOut.put(entry.getKey(), Omission.refused("its copy is damaged"));
             }
         }
-        return each(wanted, route -> add(route, leftOut))
+        return Futures.inOrder(wanted, route -> add(route, leftOut))
                 .thenCompose(added -> reorder(wanted, leftOut))
                 .thenApply(done -> leftOut);
     }
@@ -94,8 +94,8 @@ record RouteState(AdminContext context) implements StateKind {
         List<MqttRoute> moved = wanted.stream().filter(actual::contains).toList();
         int first = Arrays.mismatch(actual.toArray(), moved.toArray());
         List<MqttRoute> rest = first < 0 ? List.of() : moved.subList(first, moved.size());
-        return each(rest, route -> removeRoute(route.filter()))
-                .thenCompose(removed -> each(rest, route -> add(route, leftOut)));
+        return Futures.inOrder(rest, route -> removeRoute(route.filter()))
+                .thenCompose(removed -> Futures.inOrder(rest, route -> add(route, leftOut)));
     }
 
     private CompletableFuture<Void> add(MqttRoute route, Map<String, Omission> leftOut) {
@@ -116,7 +116,7 @@ record RouteState(AdminContext context) implements StateKind {
 
     @Override
     public CompletableFuture<Map<String, Omission>> remove(List<StateEntry> entries) {
-        return each(entries, entry -> removeRoute(entry.getKey().substring(PREFIX.length())))
+        return Futures.inOrder(entries, entry -> removeRoute(entry.getKey().substring(PREFIX.length())))
                 .thenApply(done -> Map.of());
     }
 
@@ -128,14 +128,5 @@ record RouteState(AdminContext context) implements StateKind {
 
     private MqttRoutes routes() {
         return context.image().get().mqttRoutes();
-    }
-
-    /** Runs the steps in sequence. */
-    static <T> CompletableFuture<Void> each(List<T> items, Function<T, CompletableFuture<Void>> step) {
-        CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
-        for (T item : items) {
-            done = done.thenCompose(previous -> step.apply(item));
-        }
-        return done;
     }
 }

@@ -142,7 +142,7 @@ record ShardState(String name, List<String> prefixes, AdminContext context, Mqtt
             }
         }
         Map<String, Omission> leftOut = new ConcurrentHashMap<>();
-        return RouteState.each(
+        return Futures.inOrder(
                         batches,
                         batch -> setup.readyForImport()
                                 .thenCompose(ready -> send(batch, add))

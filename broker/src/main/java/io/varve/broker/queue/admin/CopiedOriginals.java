@@ -5,6 +5,7 @@ import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.ReadSession;
 import io.varve.broker.data.TopicAccess;
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Futures;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
@@ -44,13 +45,11 @@ record CopiedOriginals(QueueCluster cluster, DataPlane data, Caller caller, List
     /** Returns the same letters, with the local topic's id in those whose original was found, and no id in the others. It holds one original at a time. */
     CompletableFuture<List<StoredDeadLetter>> resolve(List<StoredDeadLetter> letters) {
         List<StoredDeadLetter> resolved = new ArrayList<>();
-        CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
-        for (StoredDeadLetter letter : letters) {
-            done = done.thenCompose(
-                            previous -> isUncertain(letter) ? find(letter) : CompletableFuture.completedFuture(letter))
-                    .thenAccept(resolved::add);
-        }
-        return done.thenApply(all -> resolved);
+        return Futures.inOrder(
+                        letters,
+                        letter -> (isUncertain(letter) ? find(letter) : CompletableFuture.completedFuture(letter))
+                                .thenAccept(resolved::add))
+                .thenApply(all -> resolved);
     }
 
     private CompletableFuture<StoredDeadLetter> find(StoredDeadLetter letter) {

@@ -27,19 +27,9 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** Sends the requests of unary calls to the leaders, of which this node may be one. <i>Thread-safe</i>; no method blocks. */
-final class WorkerCalls {
+record WorkerCalls(LeaderRequests local, LeaderRouter router, Executor calls) {
     /** A leader answers an acknowledgement within 5 seconds (Q5). */
     private static final Duration TIMEOUT = Duration.ofSeconds(7);
-
-    private final LeaderRequests local;
-    private final LeaderRouter router;
-    private final Executor calls;
-
-    WorkerCalls(LeaderRequests local, LeaderRouter router, Executor calls) {
-        this.local = local;
-        this.router = router;
-        this.calls = calls;
-    }
 
     /** Returns the partitions of a topic by their leaders. Those without a leader are left out. */
     Map<Route, List<PartitionImage>> byLeader(TopicImage topic) {

@@ -52,11 +52,10 @@ public record GroupMetrics(Supplier<List<GroupDescription>> groups, LongSupplier
                 }
             }
         }
-        Series evictions = new Series(
+        var evictions = Series.counter(
                 "varve_groups_evicted",
-                "Idle consumer groups that were deleted with their offsets because memory was short.");
-        evictions.add(Labels.EMPTY, evicted.getAsLong());
-        return new MetricSnapshots(
-                evictions.counter(), members.gauge(), committed.gauge(), lag.gauge(), seconds.gauge());
+                "Idle consumer groups that were deleted with their offsets because memory was short.",
+                evicted.getAsLong());
+        return new MetricSnapshots(evictions, members.gauge(), committed.gauge(), lag.gauge(), seconds.gauge());
     }
 }

@@ -3,7 +3,6 @@ package io.varve.node.feature.mqtt;
 
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
-import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.varve.broker.mqtt.MqttSettings;
 import io.varve.mqttcoordinator.link.MqttStatus;
@@ -82,6 +81,6 @@ public final class MqttGauges implements MultiCollector {
     }
 
     private static GaugeSnapshot gauge(String name, String help, double value) {
-        return new Series("varve_mqtt_" + name, help).add(Labels.EMPTY, value).gauge();
+        return Series.gauge("varve_mqtt_" + name, help, value);
     }
 }

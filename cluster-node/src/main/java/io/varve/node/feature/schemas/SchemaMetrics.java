@@ -3,7 +3,6 @@ package io.varve.node.feature.schemas;
 
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
-import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.varve.node.metrics.Series;
 import io.varve.schemas.core.RegistryState;
@@ -34,6 +33,6 @@ public record SchemaMetrics(LogTail tail, long limitBytes) implements MultiColle
     }
 
     private static GaugeSnapshot gauge(String name, String help, double value) {
-        return new Series("varve_schema_" + name, help).add(Labels.EMPTY, value).gauge();
+        return Series.gauge("varve_schema_" + name, help, value);
     }
 }
