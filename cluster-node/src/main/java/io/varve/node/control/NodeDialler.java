@@ -5,7 +5,6 @@ import io.grpc.stub.StreamObserver;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.controller.DialResult;
 import io.varve.metadata.controller.ReplicaAnswer;
-import io.varve.metadata.controller.ScrubProgress;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.image.ReplicaReport;
 import io.varve.metadata.runtime.NodeProbe;
@@ -169,25 +168,18 @@ public final class NodeDialler implements NodeProbe {
     }
 
     @Override
-    public CompletableFuture<Optional<ScrubProgress>> scrub(BrokerRef broker, ReplicaId replica, long offset) {
-        var channel = channels.channel(broker.nodeId(), Use.CALLS);
+    public CompletableFuture<Optional<ScrubReplicaResponse>> scrub(int node, ScrubReplicaRequest request) {
+        var channel = channels.channel(node, Use.CALLS);
         if (channel.isEmpty()) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
-        ScrubReplicaRequest request = ScrubReplicaRequest.newBuilder()
-                .setTopicId(Uuids.toBytes(replica.topicId()))
-                .setPartition(replica.partition())
-                .setOffset(offset)
-                .build();
-        CompletableFuture<Optional<ScrubProgress>> progress = new CompletableFuture<>();
+        CompletableFuture<Optional<ScrubReplicaResponse>> progress = new CompletableFuture<>();
         RepairServiceGrpc.newStub(channel.get())
                 .withDeadlineAfter(SCRUB_SECONDS, TimeUnit.SECONDS)
                 .scrubReplica(request, new StreamObserver<>() {
                     @Override
                     public void onNext(ScrubReplicaResponse response) {
-                        boolean hasHoles = response.getDamaged() > 0 || response.getHoles() > 0;
-                        progress.complete(Optional.of(
-                                new ScrubProgress(response.getNextOffset(), response.getFinished(), hasHoles)));
+                        progress.complete(Optional.of(response));
                     }
 
                     @Override

@@ -242,7 +242,7 @@ final class RepairRound {
             return;
         }
         int member = members.next();
-        then(new WholeCopy(node, member, log.id()).verify(), isWhole -> {
+        then(node.isWholeOn(member, log), isWhole -> {
             if (!isWhole) {
                 rebuildFrom(members);
                 return;

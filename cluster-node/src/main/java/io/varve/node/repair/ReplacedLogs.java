@@ -59,8 +59,9 @@ public record ReplacedLogs(
             return CompletableFuture.completedFuture(
                     log.damage().isEmpty() && log.holes().isEmpty());
         }
+        // A scrub can take hours, so the election may also come meanwhile.
         return isDiskFull.getAsBoolean()
-                ? new WholeCopy(node, state.leader(), id).verify()
+                ? node.isWholeOn(state.leader(), log).thenApply(isWhole -> isWhole && !hasLossNotice(id))
                 : CompletableFuture.completedFuture(false);
     }
 

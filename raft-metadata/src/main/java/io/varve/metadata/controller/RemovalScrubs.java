@@ -3,7 +3,6 @@ package io.varve.metadata.controller;
 
 import io.varve.metadata.ApplyReply;
 import io.varve.metadata.MetadataRejection;
-import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
 import io.varve.metadata.command.CommandBody.PartitionToMove;
 import io.varve.metadata.command.MetadataCommand;
@@ -12,6 +11,8 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.machine.RepairWaits;
+import io.varve.proto.internal.v1.ScrubReplicaRequest;
+import io.varve.proto.internal.v1.ScrubReplicaResponse;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -34,22 +35,21 @@ public final class RemovalScrubs {
     /** A result is always delivered later, never during the call. */
     public interface Port {
         /** Verifies the next part of the log. The result is empty if the node did not respond, or cannot use the log. */
-        void scrub(BrokerRef broker, ReplicaId replica, long offset, Consumer<Optional<ScrubProgress>> result);
+        void scrub(int node, ScrubReplicaRequest request, Consumer<Optional<ScrubReplicaResponse>> result);
 
         void submit(MetadataCommand command, Completion completion);
     }
 
     private static final class Scrub {
         final ReplicaId id;
-        final BrokerRef target;
+        final CopyProof proof;
         PartitionImage partition;
-        long offset;
         long dueNanos;
         int reportedEpoch = NOT_REPORTED;
 
-        Scrub(ReplicaId id, BrokerRef target, PartitionImage partition, long nowNanos) {
+        Scrub(ReplicaId id, CopyProof proof, PartitionImage partition, long nowNanos) {
             this.id = id;
-            this.target = target;
+            this.proof = proof;
             this.partition = partition;
             this.dueNanos = nowNanos;
         }
@@ -102,24 +102,18 @@ public final class RemovalScrubs {
                     continue;
                 }
                 var id = new ReplicaId(topic.id(), p.partition());
-                var targets = targets(p);
                 var known = before.get(id);
-                if (known != null && targets.contains(known.target)) {
+                if (known != null && p.wantedReplicas().contains(known.proof.node()) && known.proof.holdsIn(scanned)) {
                     known.partition = p;
                     scrubs.put(id, known);
-                } else if (!targets.isEmpty()) {
-                    scrubs.put(id, new Scrub(id, targets.get(0), p, nowNanos));
+                } else {
+                    p.wantedReplicas().stream()
+                            .flatMap(node -> CopyProof.begin(scanned, id, node, 0).stream())
+                            .findFirst()
+                            .ifPresent(proof -> scrubs.put(id, new Scrub(id, proof, p, nowNanos)));
                 }
             }
         }
-    }
-
-    private List<BrokerRef> targets(PartitionImage p) {
-        return p.wantedReplicas().stream()
-                .filter(node -> p.isr().contains(node) && scanned.isWorking(node))
-                .map(node ->
-                        new BrokerRef(node, scanned.broker(node).orElseThrow().epoch()))
-                .toList();
     }
 
     private void startDue() {
@@ -128,29 +122,29 @@ public final class RemovalScrubs {
             // enough.
             if (scrub.reportedEpoch != scrub.partition.partitionEpoch()
                     && nowNanos - scrub.dueNanos >= 0
-                    && busy.add(scrub.target.nodeId())) {
+                    && busy.add(scrub.proof.node())) {
                 step(scrub);
             }
         }
     }
 
     private void step(Scrub scrub) {
-        port.scrub(scrub.target, scrub.id, scrub.offset, result -> {
-            var progress =
-                    result.filter(any -> scrub.equals(scrubs.get(scrub.id))).orElse(null);
-            if (progress != null && !progress.finished() && !progress.hasHoles()) {
-                scrub.offset = progress.nextOffset();
+        port.scrub(scrub.proof.node(), scrub.proof.request(), result -> {
+            var verdict = scrub.equals(scrubs.get(scrub.id))
+                    ? scrub.proof.onResponse(result.orElse(null), scanned)
+                    : CopyProof.Verdict.UNPROVEN;
+            if (verdict == CopyProof.Verdict.INTACT_SO_FAR) {
                 step(scrub);
                 return;
             }
-            if (progress == null || progress.hasHoles()) {
+            if (verdict == CopyProof.Verdict.UNPROVEN) {
                 // The replica repairs its holes itself, and the scrub then continues with this step.
                 scrub.dueNanos = nowNanos + RETRY_NANOS;
             } else {
                 scrub.reportedEpoch = scrub.partition.partitionEpoch();
                 reports.add(new Report(scrub, RepairWaits.scrubbed(scrub.id.topicId(), scrub.partition)));
             }
-            busy.remove(scrub.target.nodeId());
+            busy.remove(scrub.proof.node());
             startDue();
         });
     }

@@ -21,10 +21,11 @@ import io.varve.metadata.controller.DialResult;
 import io.varve.metadata.controller.HeartbeatAnswer;
 import io.varve.metadata.controller.RemovalScrubs;
 import io.varve.metadata.controller.ReplicaAnswer;
-import io.varve.metadata.controller.ScrubProgress;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.progress.Backlog;
 import io.varve.metadata.progress.Findings;
+import io.varve.proto.internal.v1.ScrubReplicaRequest;
+import io.varve.proto.internal.v1.ScrubReplicaResponse;
 import io.varve.proto.v1.ErrorReason;
 import java.util.Map;
 import java.util.Optional;
@@ -345,8 +346,8 @@ public final class ControllerLoop implements AutoCloseable {
     private final class Nodes implements BrokerPort, RemovalScrubs.Port {
 
         @Override
-        public void scrub(BrokerRef broker, ReplicaId replica, long offset, Consumer<Optional<ScrubProgress>> result) {
-            var unused = nodes.scrub(broker, replica, offset)
+        public void scrub(int node, ScrubReplicaRequest request, Consumer<Optional<ScrubReplicaResponse>> result) {
+            var unused = nodes.scrub(node, request)
                     .exceptionally(e -> Optional.empty())
                     .thenAccept(progress -> loop.post(() -> result.accept(progress)));
         }

@@ -4,8 +4,9 @@ package io.varve.metadata.runtime;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.controller.DialResult;
 import io.varve.metadata.controller.ReplicaAnswer;
-import io.varve.metadata.controller.ScrubProgress;
 import io.varve.metadata.image.ReplicaId;
+import io.varve.proto.internal.v1.ScrubReplicaRequest;
+import io.varve.proto.internal.v1.ScrubReplicaResponse;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -38,7 +39,8 @@ public interface NodeProbe {
      * Asks the node to verify the next part of a replica's log (H10). The result is empty if the node does not respond, or cannot use the log.
      * The default reports an intact log, so a probe of real nodes must override it.
      */
-    default CompletableFuture<Optional<ScrubProgress>> scrub(BrokerRef broker, ReplicaId replica, long offset) {
-        return CompletableFuture.completedFuture(Optional.of(new ScrubProgress(offset, true, false)));
+    default CompletableFuture<Optional<ScrubReplicaResponse>> scrub(int node, ScrubReplicaRequest request) {
+        return CompletableFuture.completedFuture(
+                Optional.of(ScrubReplicaResponse.newBuilder().setFinished(true).build()));
     }
 }

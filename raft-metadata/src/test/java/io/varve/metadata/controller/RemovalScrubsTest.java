@@ -5,16 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.metadata.ApplyReply;
 import io.varve.metadata.MetadataRejection;
-import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
 import io.varve.metadata.command.CommandBody.PartitionToMove;
 import io.varve.metadata.command.MetadataCommand;
 import io.varve.metadata.controller.CommandPort.Completion;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.PartitionImage;
-import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.machine.RepairWaits;
 import io.varve.metadata.machine.World;
+import io.varve.proto.internal.v1.ScrubReplicaRequest;
+import io.varve.proto.internal.v1.ScrubReplicaResponse;
 import io.varve.proto.v1.ErrorReason;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 
 /** A reassignment that only removes replicas waits for a scrub (H10). */
 class RemovalScrubsTest implements RemovalScrubs.Port {
-    private record Call(int node, long offset, Consumer<Optional<ScrubProgress>> result) {}
+    private record Call(int node, long offset, Consumer<Optional<ScrubReplicaResponse>> result) {}
 
     private final World world = new World().nodes(1, 2, 3, 4);
     private final ArrayDeque<Call> calls = new ArrayDeque<>();
@@ -43,9 +43,9 @@ class RemovalScrubsTest implements RemovalScrubs.Port {
     @Test
     void shouldRemoveAReplicaOnlyAfterTheWholeLogOfATargetIsVerified() {
         move("t", 2, 1);
-        answer(2, 0, new ScrubProgress(700, false, false));
+        answer(2, 0, step(700, false, false));
         assertThat(partition().replicas()).containsExactly(1, 2, 3);
-        answer(2, 700, new ScrubProgress(900, true, false));
+        answer(2, 700, step(900, true, false));
         assertThat(partition().replicas()).containsExactly(2, 1);
         assertThat(partition().pinned()).isTrue();
         assertThat(calls).isEmpty();
@@ -54,11 +54,11 @@ class RemovalScrubsTest implements RemovalScrubs.Port {
     @Test
     void shouldKeepTheDonorUntilTheHolesAreRepaired() {
         move("t", 1, 2);
-        answer(1, 0, new ScrubProgress(700, false, true));
-        answer(1, 0, new ScrubProgress(700, false, false));
-        answer(1, 700, new ScrubProgress(900, true, true));
+        answer(1, 0, step(700, false, true));
+        answer(1, 0, step(700, false, false));
+        answer(1, 700, step(900, true, true));
         assertThat(partition().replicas()).hasSize(3);
-        answer(1, 700, new ScrubProgress(900, true, false));
+        answer(1, 700, step(900, true, false));
         assertThat(partition().replicas()).hasSize(2);
     }
 
@@ -66,12 +66,22 @@ class RemovalScrubsTest implements RemovalScrubs.Port {
     void shouldBeginAgainOnAnotherTargetWhenTheFirstLeavesTheIsr() {
         world.apply(World.setConfig("t", "min.insync.replicas", "1"));
         move("t", 1, 2);
-        answer(1, 0, new ScrubProgress(700, false, false));
+        answer(1, 0, step(700, false, false));
         world.fence(1);
         tick();
-        answer(1, 700, new ScrubProgress(900, true, false));
+        answer(1, 700, step(900, true, false));
         assertThat(partition().replicas()).hasSize(3);
-        answer(2, 0, new ScrubProgress(900, true, false));
+        answer(2, 0, step(900, true, false));
+        assertThat(partition().replicas()).hasSize(2);
+    }
+
+    @Test
+    void shouldBeginAgainWhenTheLogEndsBelowTheVerifiedOffsets() {
+        move("t", 1, 2);
+        answer(1, 0, step(700, false, false));
+        answer(1, 700, step(700, true, false).toBuilder().setLogEndOffset(0).build());
+        assertThat(partition().replicas()).hasSize(3);
+        answer(1, 0, step(900, true, false));
         assertThat(partition().replicas()).hasSize(2);
     }
 
@@ -79,7 +89,7 @@ class RemovalScrubsTest implements RemovalScrubs.Port {
     void shouldStillWaitForEnoughTargetsInSyncWithoutRepeatingItsReport() {
         world.fence(2);
         move("t", 1, 2);
-        answer(1, 0, new ScrubProgress(900, true, false));
+        answer(1, 0, step(900, true, false));
         tick();
         assertThat(calls).isEmpty();
         assertThat(commands).isOne();
@@ -88,7 +98,7 @@ class RemovalScrubsTest implements RemovalScrubs.Port {
         world.apply(World.alterIsr(world.image(), 1, 2, 3));
         assertThat(partition().replicas()).hasSize(3);
         tick();
-        answer(1, 0, new ScrubProgress(900, true, false));
+        answer(1, 0, step(900, true, false));
         assertThat(partition().replicas()).hasSize(2);
     }
 
@@ -99,10 +109,10 @@ class RemovalScrubsTest implements RemovalScrubs.Port {
         assertThat(calls).isEmpty();
         tick();
         quorumFails = true;
-        answer(1, 0, new ScrubProgress(900, true, false));
+        answer(1, 0, step(900, true, false));
         quorumFails = false;
         tick();
-        answer(1, 0, new ScrubProgress(900, true, false));
+        answer(1, 0, step(900, true, false));
         assertThat(partition().replicas()).hasSize(2);
     }
 
@@ -122,7 +132,7 @@ class RemovalScrubsTest implements RemovalScrubs.Port {
         move("t", 1, 2);
         move("u", 1, 2);
         assertThat(calls).hasSize(1);
-        calls.remove().result().accept(Optional.of(new ScrubProgress(900, true, false)));
+        calls.remove().result().accept(Optional.of(step(900, true, false)));
         assertThat(calls).hasSize(1);
     }
 
@@ -148,7 +158,16 @@ class RemovalScrubsTest implements RemovalScrubs.Port {
         tick();
     }
 
-    private void answer(int node, long offset, ScrubProgress progress) {
+    private static ScrubReplicaResponse step(long nextOffset, boolean finished, boolean hasHoles) {
+        return ScrubReplicaResponse.newBuilder()
+                .setNextOffset(nextOffset)
+                .setFinished(finished)
+                .setHoles(hasHoles ? 1 : 0)
+                .setLogEndOffset(900)
+                .build();
+    }
+
+    private void answer(int node, long offset, ScrubReplicaResponse progress) {
         Call call = calls.remove();
         assertThat(call).extracting(Call::node, Call::offset).containsExactly(node, offset);
         call.result().accept(Optional.of(progress));
@@ -165,8 +184,8 @@ class RemovalScrubsTest implements RemovalScrubs.Port {
     }
 
     @Override
-    public void scrub(BrokerRef broker, ReplicaId replica, long offset, Consumer<Optional<ScrubProgress>> result) {
-        calls.add(new Call(broker.nodeId(), offset, result));
+    public void scrub(int node, ScrubReplicaRequest request, Consumer<Optional<ScrubReplicaResponse>> result) {
+        calls.add(new Call(node, request.getOffset(), result));
     }
 
     @Override

@@ -4,10 +4,8 @@ package io.varve.simulation.node;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.controller.DialResult;
 import io.varve.metadata.controller.ReplicaAnswer;
-import io.varve.metadata.controller.ScrubProgress;
 import io.varve.metadata.image.ReplicaId;
 import io.varve.metadata.runtime.NodeProbe;
-import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.ScrubReplicaRequest;
 import io.varve.proto.internal.v1.ScrubReplicaResponse;
 import io.varve.simulation.client.ClientAnswer;
@@ -89,26 +87,18 @@ final class SimReach implements NodeProbe {
     }
 
     @Override
-    public CompletableFuture<Optional<ScrubProgress>> scrub(BrokerRef broker, ReplicaId replica, long offset) {
+    public CompletableFuture<Optional<ScrubReplicaResponse>> scrub(int node, ScrubReplicaRequest request) {
         if (scrubs == null) {
-            return NodeProbe.super.scrub(broker, replica, offset);
+            return NodeProbe.super.scrub(node, request);
         }
-        var request = ScrubReplicaRequest.newBuilder()
-                .setTopicId(Uuids.toBytes(replica.topicId()))
-                .setPartition(replica.partition())
-                .setOffset(offset)
-                .build();
-        CompletableFuture<Optional<ScrubProgress>> result = new CompletableFuture<>();
+        CompletableFuture<Optional<ScrubReplicaResponse>> result = new CompletableFuture<>();
         scrubs.call(
-                broker.nodeId(),
+                node,
                 new TransactionRequest.Peer(request),
                 PATIENCE_NANOS,
                 answer -> result.complete(
                         answer instanceof ClientAnswer.Value value && value.value() instanceof ScrubReplicaResponse step
-                                ? Optional.of(new ScrubProgress(
-                                        step.getNextOffset(),
-                                        step.getFinished(),
-                                        step.getDamaged() > 0 || step.getHoles() > 0))
+                                ? Optional.of(step)
                                 : Optional.empty()));
         return result;
     }
