@@ -31,18 +31,15 @@ final class AbortedIndex {
     private final Replica replica;
     private final PartitionLoop loop;
     private final ProducerOwner owner;
-    private final ProducerSnapshotter snapshots;
     private final AtomicInteger rebuilds = new AtomicInteger();
     private boolean writing;
 
-    AbortedIndex(
-            ProducerOwner owner, PartitionLog log, Replica replica, PartitionLoop loop, ProducerSnapshotter snapshots) {
+    AbortedIndex(ProducerOwner owner, PartitionLog log, Replica replica, PartitionLoop loop) {
         this.partition = owner.partition();
         this.owner = owner;
         this.log = log;
         this.replica = replica;
         this.loop = loop;
-        this.snapshots = snapshots;
     }
 
     /** Returns null if the log has never had a transaction. */
@@ -63,13 +60,12 @@ final class AbortedIndex {
         if (!writing && ranges.isFileDue(highWatermark)) {
             writing = true;
             AbortedRanges.View view = ranges.view();
-            var unused = snapshots
-                    .afterFlush(() -> write(view, highWatermark))
+            var unused = log.changeAfterFlush(() -> write(view, highWatermark))
                     .whenComplete((files, failure) -> loop.post(() -> written(ranges, files, failure)));
         }
     }
 
-    /** Runs on an I/O thread. */
+    /** Runs as a change of the log. */
     private List<AbortedRanges.File> write(AbortedRanges.View view, long highWatermark) throws LogException {
         List<AbortedRanges.File> due = view.dueFiles(highWatermark);
         for (AbortedRanges.File file : due) {
@@ -101,10 +97,10 @@ final class AbortedIndex {
         }
         transactions.aborted().dropBelow(offset);
         // A file that cannot be deleted is retried after the next compaction pass.
-        var unused = snapshots.afterFlush(() -> deleteUpTo(offset));
+        var unused = log.changeAfterFlush(() -> deleteUpTo(offset));
     }
 
-    /** Runs on an I/O thread. */
+    /** Runs as a change of the log. */
     private long deleteUpTo(long offset) throws LogException {
         for (long endOffset : log.abortedFiles().endOffsets()) {
             if (endOffset <= offset) {

@@ -10,13 +10,13 @@ final class BackupPin {
     private static final long PIN_NANOS_MAX = TimeUnit.MINUTES.toNanos(10);
     private static final long TRIM_DELAY_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
 
-    private final ReadSource source;
+    private final Readers source;
     private final List<Runnable> trims = new ArrayList<>(0);
     private volatile long offset = LocalLog.NOT_PINNED; // volatile: written by the loop, read by uploads
     private long beganNanos;
     private long version;
 
-    BackupPin(ReadSource source) {
+    BackupPin(Readers source) {
         this.source = source;
     }
 

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 record ColdRead(ByteBuf buffer, List<AbortedRange> aborted) implements RemoteLog.Block {
     /** @param ranges null if the reader needs no aborted transactions, or the log has never had one */
     static ColdRead ofFiles(
-            ReadSource source,
+            Readers source,
             long from,
             int maxBytes,
             long visibleEnd,
@@ -45,7 +45,7 @@ record ColdRead(ByteBuf buffer, List<AbortedRange> aborted) implements RemoteLog
     }
 
     /** Reads the batches that begin below {@code end}. Only an empty batch that compaction has made can reach beyond it. */
-    private static ByteBuf readAgain(ReadSource source, long from, long end, int maxBytes) throws LogException {
+    private static ByteBuf readAgain(Readers source, long from, long end, int maxBytes) throws LogException {
         ByteBuf batches = source.log()
                 .read(from, maxBytes, Long.MAX_VALUE, source.runtime().allocator());
         ByteBuffer bytes = batches.nioBuffer();
@@ -61,7 +61,7 @@ record ColdRead(ByteBuf buffer, List<AbortedRange> aborted) implements RemoteLog
      * thus holds memory of its own read budget, and none of the remote cache (O10).
      */
     static ColdRead ofBlock(
-            ReadSource source, RemoteLog.Block block, long from, int maxBytes, long end, ReadIsolation isolation)
+            Readers source, RemoteLog.Block block, long from, int maxBytes, long end, ReadIsolation isolation)
             throws LogException {
         ByteBuffer bytes = block.batches().slice();
         int first = 0;
@@ -90,7 +90,7 @@ record ColdRead(ByteBuf buffer, List<AbortedRange> aborted) implements RemoteLog
     }
 
     /** Returns a leader's error for a failed read of its files. */
-    static OffsetAnswer.Refused refusal(ReadSource source, Throwable failure) {
+    static OffsetAnswer.Refused refusal(Readers source, Throwable failure) {
         String subject = "partition " + source.name() + ": ";
         if (!(failure instanceof LogException storage)) {
             return new OffsetAnswer.Refused(RejectReason.UNKNOWN_SERVER_ERROR, subject + "a read failed: " + failure);

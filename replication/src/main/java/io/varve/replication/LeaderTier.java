@@ -9,6 +9,7 @@ import io.varve.replication.producer.ProducerStates;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.storage.Arrivals;
 import io.varve.storage.EpochEntry;
+import io.varve.storage.FileWork;
 import io.varve.storage.LogException;
 import io.varve.storage.LogId;
 import io.varve.storage.LogSettings;
@@ -35,7 +36,7 @@ final class LeaderTier implements LocalLog {
     final BackupPin pin;
 
     private final Partition partition;
-    private final ReadSource source;
+    private final Readers source;
     private final PartitionLog log;
     private final int leaderEpoch;
     private final WriteMode mode;
@@ -48,7 +49,7 @@ final class LeaderTier implements LocalLog {
     private volatile String loggedFailure = ""; // volatile: used by any thread
 
     /** Opens the remote log. Only the loop may call it. */
-    LeaderTier(Partition partition, ReadSource source, PartitionState state, TierSettings tiering, boolean reconciles) {
+    LeaderTier(Partition partition, Readers source, PartitionState state, TierSettings tiering, boolean reconciles) {
         this.partition = partition;
         this.source = source;
         this.pin = new BackupPin(source);
@@ -266,7 +267,7 @@ final class LeaderTier implements LocalLog {
         // A manifest is never truncated, so only committed and decided records are uploaded (O3).
         long stableOffset = source.lastStableOffset();
         AbortedRanges.View ranges = source.aborted().view();
-        return onThreads(source.runtime().backlog().threads(), () -> {
+        return FileWork.on(source.runtime().backlog().threads(), () -> {
             ColdRead read = ColdRead.ofFiles(source, offset, maxBytes, stableOffset, ranges, ReadCache.NONE);
             if (isClosed) { // As a follower, the replica may have truncated its log meanwhile.
                 read.release();
@@ -278,7 +279,7 @@ final class LeaderTier implements LocalLog {
 
     @Override
     public CompletableFuture<Long> crcBefore(long endOffset) {
-        return onThreads(source.runtime().coldReads(), () -> {
+        return FileWork.on(source.runtime().coldReads(), () -> {
             ByteBuf read =
                     log.read(endOffset - 1, 1, Long.MAX_VALUE, source.runtime().allocator());
             try {
@@ -314,7 +315,7 @@ final class LeaderTier implements LocalLog {
     @Override
     public CompletableFuture<ByteBuffer> producersAt(long endOffset, int bytesMax) {
         long nowMillis = source.loop().nowMillis();
-        return onThreads(source.runtime().backlog().threads(), () -> {
+        return FileWork.on(source.runtime().backlog().threads(), () -> {
             ProducerStates states = ProducerReplay.upTo(log, partition.shell().producers, endOffset, nowMillis, true);
             states.release();
             if (isClosed) {
@@ -347,17 +348,5 @@ final class LeaderTier implements LocalLog {
     private LogException notLeading() {
         return new LogException(
                 LogException.Kind.CLOSED, "this node does not lead partition " + name() + " in epoch " + leaderEpoch);
-    }
-
-    private static <T> CompletableFuture<T> onThreads(Executor threads, ProducerSnapshotter.FileWork<T> work) {
-        return CompletableFuture.supplyAsync(
-                () -> {
-                    try {
-                        return work.run();
-                    } catch (LogException e) {
-                        throw new CompletionException(e);
-                    }
-                },
-                threads);
     }
 }

@@ -7,10 +7,12 @@ import io.varve.loop.Ages;
 import io.varve.record.BatchHeader;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.replication.producer.Transactions;
+import io.varve.storage.FileWork;
 import io.varve.storage.LogException;
 import io.varve.storage.PartitionLog;
 import io.varve.storage.ProducerSnapshot;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Maintains the producer state as of the log start offset (P41). The state is stored before the start advances, because it cannot be
@@ -31,14 +33,30 @@ public final class LogStarts {
 
     private LogStarts() {}
 
-    /** Stores a producer snapshot as of {@code offset}, before the log start offset advances to it. */
-    static void keepProducers(PartitionLog log, ProducerOwner owner, long offset, Ages ages, boolean checked)
+    /** Finds the producer state as of {@code offset}. Returns the work that stores it and yields the offset, for the change that moves the start. */
+    static FileWork<Long> keepProducers(PartitionLog log, ProducerOwner owner, long offset, Ages ages, boolean checked)
             throws LogException {
-        if (offset <= log.logStartOffset()) {
-            return;
-        }
-        if (log.producerSnapshot(offset).map(ProducerSnapshot::endOffset).orElse(0L) >= offset) {
-            return;
+        ByteBuffer state = offset <= log.logStartOffset() ? null : stateAt(log, owner, offset, ages, checked);
+        return () -> {
+            // Even a snapshot that existed a moment ago may have been deleted by the write of a later one.
+            if (state != null && newestSnapshot(log, offset) < offset) {
+                log.writeStartSnapshot(offset, state);
+            }
+            return offset;
+        };
+    }
+
+    /** Returns the end offset of the newest intact snapshot at or below {@code offset}, or 0. */
+    static long newestSnapshot(PartitionLog log, long offset) throws LogException {
+        return log.producerSnapshot(offset).map(ProducerSnapshot::endOffset).orElse(0L);
+    }
+
+    /** Returns null for an empty state, because a replay begins at the log start offset anyway. */
+    private static @Nullable ByteBuffer stateAt(
+            PartitionLog log, ProducerOwner owner, long offset, Ages ages, boolean checked) throws LogException {
+        ProducerSnapshot stored = log.producerSnapshot(offset).orElse(null);
+        if (stored != null && stored.endOffset() == offset) {
+            return stored.state();
         }
         ProducerStates states = ProducerReplay.upTo(log, owner, offset, ages.nowMillis(), checked);
         try {
@@ -48,9 +66,7 @@ public final class LogStarts {
                 transactions.committedUpTo(offset);
                 transactions.aborted().abandonUpTo(offset);
             }
-            if (!states.isEmpty()) { // A replay begins at the log start offset anyway.
-                log.writeStartSnapshot(offset, states.encode());
-            }
+            return states.isEmpty() ? null : states.encode();
         } finally {
             states.release();
         }
@@ -87,7 +103,7 @@ public final class LogStarts {
 
     /** Whether a replay up to {@code endOffset} knows the deleted batches. A checked replay fails if it does not. */
     static boolean isComplete(PartitionLog log, long endOffset) throws LogException {
-        if (log.producerSnapshot(endOffset).map(ProducerSnapshot::endOffset).orElse(0L) >= log.localStartOffset()) {
+        if (newestSnapshot(log, endOffset) >= log.localStartOffset()) {
             return true;
         }
         try {

@@ -90,11 +90,7 @@ public final class LoopGroup implements AutoCloseable {
     /** Completes when every loop has run the events that were posted before this call. */
     public CompletableFuture<Void> caughtUp() {
         return CompletableFuture.allOf(loops.stream()
-                .map(loop -> {
-                    CompletableFuture<Void> done = new CompletableFuture<>();
-                    loop.post(() -> done.complete(null));
-                    return done;
-                })
+                .map(loop -> CompletableFuture.runAsync(() -> {}, loop::post))
                 .toArray(CompletableFuture<?>[]::new));
     }
 

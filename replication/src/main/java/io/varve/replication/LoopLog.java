@@ -6,17 +6,17 @@ import io.varve.replication.port.ReplicaLog;
 import io.varve.storage.Arrivals;
 import io.varve.storage.Chunk;
 import io.varve.storage.EpochEntry;
+import io.varve.storage.FileWork;
 import io.varve.storage.Hole;
 import io.varve.storage.LogException;
 import io.varve.storage.LogTail;
 import io.varve.storage.PartitionLog;
-import io.varve.storage.ProducerSnapshot;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -176,30 +176,26 @@ final class LoopLog implements ReplicaLog {
     public void truncateTo(long offset, Done done) {
         tail.truncateTo(offset);
         runtime.probe().cutting(log.id(), offset);
-        complete(
-                snapshots.settled().thenCompose(none -> log.truncateTo(offset)),
-                done,
-                end -> runtime.probe().cut(log.id(), end));
+        snapshots.cutting();
+        complete(log.truncateTo(offset), done, end -> runtime.probe().cut(log.id(), end));
     }
 
     @Override
     public void resetTo(long offset, @Nullable ByteBuffer encodedProducers, boolean keepsOld, Done done) {
         tail.clear();
         runtime.probe().cutting(log.id(), 0);
-        complete(
-                snapshots.settled().thenCompose(none -> log.resetTo(offset, encodedProducers, keepsOld)), done, end -> {
-                    snapshots.rebuilt(offset, 0);
-                    runtime.probe().begunAnew(log.id(), offset);
-                });
+        snapshots.cutting();
+        complete(log.resetTo(offset, encodedProducers, keepsOld), done, end -> {
+            snapshots.rebuilt(offset, 0);
+            runtime.probe().begunAnew(log.id(), offset);
+        });
     }
 
     @Override
     public void reopen(Done done) {
+        snapshots.cutting();
         complete(
-                // A pending snapshot may contain batches that the failure has lost.
-                log.failure().isPresent()
-                        ? snapshots.settled().thenCompose(none -> log.reopen())
-                        : CompletableFuture.completedFuture(log.stagedEndOffset()),
+                log.failure().isPresent() ? log.reopen() : CompletableFuture.completedFuture(log.stagedEndOffset()),
                 done,
                 end -> runtime.probe().reopened(log.id()));
     }
@@ -209,11 +205,7 @@ final class LoopLog implements ReplicaLog {
         if (durably) {
             runtime.probe().startDecided(log.id(), Math.min(offset, highWatermark));
         }
-        advanceStart(
-                () -> Math.min(offset, highWatermark),
-                loop.clock().ages(),
-                to -> durably ? log.advanceLogStart(to, highWatermark) : log.expireBelow(to, highWatermark),
-                done);
+        advanceStart(() -> Math.min(offset, highWatermark), loop.clock().ages(), highWatermark, durably, done);
     }
 
     @Override
@@ -225,9 +217,8 @@ final class LoopLog implements ReplicaLog {
                     return to;
                 },
                 ages,
-                to -> to > log.logStartOffset()
-                        ? log.expireBelow(to, highWatermark)
-                        : CompletableFuture.completedFuture(to),
+                highWatermark,
+                false,
                 done);
     }
 
@@ -235,46 +226,55 @@ final class LoopLog implements ReplicaLog {
      * Stores the producer state at the target, and moves the start there. If the disk has no room for that state, the start moves to an existing
      * snapshot instead, and the change fails, so that its retry finds the space that this has freed (H15).
      */
-    private void advanceStart(
-            ProducerSnapshotter.Preparation target,
-            Ages ages,
-            Function<Long, CompletableFuture<Long>> move,
-            Done done) {
+    private void advanceStart(FileWork<Long> target, Ages ages, long highWatermark, boolean durably, Done done) {
         boolean checked = checksProducers.getAsBoolean();
-        var outcome = new CompletableFuture<Void>();
-        ProducerSnapshotter.Preparation preparation = () -> {
-            long to = target.prepare();
-            try {
-                LogStarts.keepProducers(log, producers, to, ages, checked);
-                outcome.complete(null);
-                return to;
-            } catch (LogException e) {
-                if (e.kind() != LogException.Kind.DISK_FULL) {
-                    throw e;
+        var fullDisk = new AtomicReference<LogException>();
+        FileWork<FileWork<Long>> replay = () -> {
+            long to = target.run();
+            FileWork<Long> store = replayUpTo(to, ages, checked);
+            return () -> {
+                try {
+                    return store.run();
+                } catch (LogException e) {
+                    if (e.kind() != LogException.Kind.DISK_FULL) {
+                        throw e;
+                    }
+                    fullDisk.set(e);
+                    return LogStarts.newestSnapshot(log, to);
                 }
-                outcome.completeExceptionally(e);
-                return log.producerSnapshot(to).map(ProducerSnapshot::endOffset).orElse(0L);
-            }
+            };
         };
+        CompletableFuture<Long> moved = snapshots.storeReplayed(
+                replay, log::logStartOffset, work -> log.advanceLogStart(work, highWatermark, durably));
         complete(
-                snapshots.moveLogStart(preparation, move).thenCompose(start -> outcome.thenApply(none -> start)), done);
+                moved.thenCompose(_ -> fullDisk.get() == null ? moved : CompletableFuture.failedFuture(fullDisk.get())),
+                done);
+    }
+
+    /** A failure is thrown by the change, which knows whether a truncation has caused it. */
+    private FileWork<Long> replayUpTo(long offset, Ages ages, boolean checked) {
+        try {
+            return LogStarts.keepProducers(log, producers, offset, ages, checked);
+        } catch (LogException e) {
+            return () -> {
+                throw e;
+            };
+        }
     }
 
     @Override
     public void checkpointStart(Done done) {
-        complete(snapshots.moveLogStart(log::logStartOffset, start -> log.advanceLogStart(start, start)), done);
+        complete(log.advanceLogStart(log::logStartOffset, Long.MAX_VALUE, true), done);
     }
 
     @Override
     public void keepProducers(ByteBuffer encoded, Done done) {
         long start = log.logStartOffset();
         complete(
-                snapshots.moveLogStart(
-                        () -> {
-                            log.writeProducerSnapshot(start, encoded);
-                            return start;
-                        },
-                        CompletableFuture::completedFuture),
+                log.change(() -> {
+                    log.writeProducerSnapshot(start, encoded);
+                    return start;
+                }),
                 done);
     }
 
@@ -282,7 +282,9 @@ final class LoopLog implements ReplicaLog {
     public void startingPoint(long offset, StartCompletion completion) {
         long nowMillis = loop.nowMillis();
         boolean checked = checksProducers.getAsBoolean();
-        var unused = CompletableFuture.supplyAsync(() -> startAt(offset, nowMillis, checked), runtime.coldReads())
+        var unused = FileWork.on(
+                        runtime.coldReads(),
+                        () -> LogStarts.at(log, producers, offset, runtime.allocator(), nowMillis, checked))
                 .whenComplete((point, failure) -> post(() -> {
                     if (failure == null) {
                         completion.found(point.offset(), point.producers(), point.complete());
@@ -290,14 +292,6 @@ final class LoopLog implements ReplicaLog {
                         completion.failed(kindOf(failure) == LogException.Kind.DAMAGED);
                     }
                 }));
-    }
-
-    private LogStarts.Point startAt(long offset, long nowMillis, boolean checked) {
-        try {
-            return LogStarts.at(log, producers, offset, runtime.allocator(), nowMillis, checked);
-        } catch (LogException e) {
-            throw new CompletionException(e);
-        }
     }
 
     private void complete(CompletableFuture<Long> change, Done done) {
@@ -324,7 +318,7 @@ final class LoopLog implements ReplicaLog {
         }
         long nowMillis = loop.nowMillis();
         boolean checked = checksProducers.getAsBoolean();
-        var unused = CompletableFuture.supplyAsync(() -> replay(nowMillis, checked), runtime.coldReads())
+        var unused = FileWork.on(runtime.coldReads(), () -> ProducerReplay.of(log, producers, nowMillis, checked))
                 .whenComplete((replay, failure) -> post(() -> {
                     if (failure == null) {
                         snapshots.rebuilt(replay.fromOffset(), replay.bytes());
@@ -337,17 +331,11 @@ final class LoopLog implements ReplicaLog {
                 }));
     }
 
-    private ProducerReplay.Result replay(long nowMillis, boolean checked) {
-        try {
-            return ProducerReplay.of(log, producers, nowMillis, checked);
-        } catch (LogException e) {
-            throw new CompletionException(e);
-        }
-    }
-
     @Override
     public void read(long offset, int maxBytes, ReadCompletion completion) {
-        var unused = CompletableFuture.supplyAsync(() -> readChunks(offset, maxBytes), runtime.coldReads())
+        var unused = FileWork.on(
+                        runtime.coldReads(),
+                        () -> Chunk.split(log.read(offset, maxBytes, log.writtenEndOffset(), runtime.allocator())))
                 .whenComplete((chunks, failure) -> post(() -> {
                     if (failure == null) {
                         completion.read(chunks);
@@ -355,14 +343,6 @@ final class LoopLog implements ReplicaLog {
                         completion.failed();
                     }
                 }));
-    }
-
-    private List<Chunk> readChunks(long offset, int maxBytes) {
-        try {
-            return Chunk.split(log.read(offset, maxBytes, log.writtenEndOffset(), runtime.allocator()));
-        } catch (LogException e) {
-            throw new CompletionException(e);
-        }
     }
 
     private void post(Runnable completion) {

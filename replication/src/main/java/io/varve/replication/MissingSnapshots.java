@@ -4,8 +4,10 @@ package io.varve.replication;
 import io.varve.replication.producer.AbortedRanges;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.replication.producer.Transactions;
+import io.varve.storage.FileWork;
 import io.varve.storage.LogException;
 import io.varve.storage.PartitionLog;
+import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -23,12 +25,15 @@ public final class MissingSnapshots {
 
     private MissingSnapshots() {}
 
-    /** Adds the first missing snapshot above {@code fromOffset}, if there is one. Damage fails it, so that no wrong state is stored. */
-    static Optional<Added> addFirst(PartitionLog log, ProducerOwner owner, long fromOffset, long nowMillis)
+    /**
+     * Replays up to the first missing snapshot above {@code fromOffset}, if there is one, and returns the work that stores it. Damage fails
+     * the replay, so that no wrong state is stored.
+     */
+    static FileWork<Optional<Added>> addFirst(PartitionLog log, ProducerOwner owner, long fromOffset, long nowMillis)
             throws LogException {
         OptionalLong missing = log.missingProducerSnapshot(fromOffset);
         if (missing.isEmpty()) {
-            return Optional.empty();
+            return Optional::empty;
         }
         long offset = missing.getAsLong();
         ProducerReplay.Result replay = ProducerReplay.checkedUpTo(log, owner, offset, nowMillis);
@@ -41,10 +46,14 @@ public final class MissingSnapshots {
                 AbortedRanges aborted = transactions.aborted();
                 aborted.moveToFiles(aborted.view().dueFiles(offset));
             }
-            log.writeProducerSnapshot(offset, states.encode());
+            ByteBuffer state = states.encode();
+            var added = new Added(offset, replay.bytes());
+            return () -> {
+                log.writeProducerSnapshot(offset, state);
+                return Optional.of(added);
+            };
         } finally {
             states.release();
         }
-        return Optional.of(new Added(offset, replay.bytes()));
     }
 }

@@ -4,6 +4,7 @@ package io.varve.replication;
 import io.varve.loop.Ages;
 import io.varve.record.CoordinatorPosition;
 import io.varve.record.TransactionMarker;
+import io.varve.replication.port.ReplicaStatus;
 import io.varve.replication.producer.ProducerStates;
 import io.varve.replication.producer.ProducerView;
 import io.varve.replication.producer.Transactions;
@@ -396,9 +397,9 @@ public final class Partition {
     }
 
     public PartitionStatus status() {
-        ReplicaShell.Published seen = shell.published();
+        ReplicaStatus seen = shell.published();
         return new PartitionStatus(
-                seen.state(),
+                seen.role(),
                 seen.detail(),
                 seen.leaderEpoch(),
                 seen.partitionEpoch(),
@@ -413,9 +414,7 @@ public final class Partition {
 
     /** Returns the leader epochs of both tiers, oldest first. */
     public CompletableFuture<List<EpochEntry>> epochs() {
-        CompletableFuture<List<EpochEntry>> answer = new CompletableFuture<>();
-        loop.post(() -> answer.complete(shell.tiers.epochs()));
-        return answer;
+        return ask(shell.tiers::epochs);
     }
 
     /** Whether this replica may have evicted the producer, which may then continue its sequence (P57). */
@@ -425,17 +424,12 @@ public final class Partition {
 
     /** Returns the idempotent producers. There are none while the producer state is unknown. */
     public CompletableFuture<List<ProducerView>> producers() {
-        CompletableFuture<List<ProducerView>> answer = new CompletableFuture<>();
-        loop.post(() ->
-                answer.complete(replica.producers().map(ProducerStates::view).orElse(List.of())));
-        return answer;
+        return ask(() -> replica.producers().map(ProducerStates::view).orElse(List.of()));
     }
 
     /** Returns a consistent snapshot of the replica's state, for diagnostics. */
     public CompletableFuture<PartitionView> view() {
-        CompletableFuture<PartitionView> answer = new CompletableFuture<>();
-        loop.post(() -> answer.complete(shell.view(status())));
-        return answer;
+        return ask(() -> shell.view(status()));
     }
 
     /**

@@ -37,7 +37,7 @@ public final class PartitionReader {
     /** A reader that has waited this long for the object store lets other readers go first, and reports the partition's offsets. */
     private static final long STORE_WAIT_NANOS = 100_000_000;
 
-    private final ReadSource source;
+    private final Readers source;
     private final ReadRequest request;
     private final ReadListener listener;
     private final IntPredicate canFollowerServe;
@@ -59,7 +59,7 @@ public final class PartitionReader {
     private boolean wasRemote; // whether the last cold read was from the object store
     private long readStartNanos;
 
-    PartitionReader(ReadSource source, ReadRequest request, ReadListener listener) {
+    PartitionReader(Readers source, ReadRequest request, ReadListener listener) {
         this.source = source;
         this.request = request;
         this.listener = listener;

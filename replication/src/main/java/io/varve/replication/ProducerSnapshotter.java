@@ -2,20 +2,21 @@
 package io.varve.replication;
 
 import io.varve.replication.producer.ProducerStates;
+import io.varve.storage.FileWork;
 import io.varve.storage.LogException;
 import io.varve.storage.PartitionLog;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes snapshots of the producer state next to the log, periodically (P41) and after each interval of batches (H19), and orders them with the other changes of its files.
- * <i>Confined to the partition loop</i>; the files are written on the given executor.
+ * Decides when the producer state is stored next to the log: periodically (P41) and after each interval of batches (H19). Every write is a
+ * {@linkplain PartitionLog#change change of the log}. <i>Confined to the partition loop.</i>
  */
 final class ProducerSnapshotter {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerSnapshotter.class);
@@ -36,18 +37,19 @@ final class ProducerSnapshotter {
 
     private final String partition;
     private final PartitionLog log;
-    private final Executor io;
+    private final Executor coldReads;
     private long newestEndOffset;
     private long replayBytes; // the estimated cost of a replay from the newest snapshot
     private long bytesAfterNewest;
     private int newestSizeBytes;
-    private final AtomicLong pendingBytes = new AtomicLong(); // lowered by the executor
-    private CompletableFuture<Void> newest = COMPLETED;
+    private final AtomicLong pendingBytes = new AtomicLong(); // lowered by the log's I/O task
+    private final AtomicInteger cuts = new AtomicInteger(); // read by the log's I/O task
+    private CompletableFuture<?> lastReplay = COMPLETED;
 
-    ProducerSnapshotter(String partition, PartitionLog log, Executor io) {
+    ProducerSnapshotter(String partition, PartitionLog log, Executor coldReads) {
         this.partition = partition;
         this.log = log;
-        this.io = io;
+        this.coldReads = coldReads;
     }
 
     void staged(int sizeBytes) {
@@ -103,8 +105,8 @@ final class ProducerSnapshotter {
         int sizeBytes = bytes.remaining();
         newestSizeBytes = sizeBytes;
         pendingBytes.addAndGet(sizeBytes);
-        newest = newest.thenCompose(none -> log.flush())
-                .thenRunAsync(() -> write(endOffset, bytes, isEmpty), io)
+        return log.changeAfterFlush(() -> write(endOffset, bytes, isEmpty))
+                .thenAccept(_ -> {})
                 .whenComplete((none, failure) -> pendingBytes.addAndGet(-sizeBytes))
                 .exceptionally(failure -> {
                     LOG.warn(
@@ -114,67 +116,37 @@ final class ProducerSnapshotter {
                             failure.getMessage());
                     return null;
                 });
-        return newest;
     }
 
-    /** Blocking work on the files next to the log. */
-    interface FileWork<T> {
-        T run() throws LogException;
+    private boolean write(long endOffset, ByteBuffer bytes, boolean isEmpty) throws LogException {
+        // H19: the only copy runs without a damaged snapshot at its start, and its state is then unknown, not empty.
+        boolean isValid = log.flushedEndOffset() >= endOffset && (!isEmpty || LogStarts.isComplete(log, endOffset));
+        if (isValid) {
+            log.writeProducerSnapshot(endOffset, bytes);
+        }
+        return isValid;
     }
 
-    /** Flushes the log and then runs {@code work} on the executor, after the pending writes and before any later truncation. */
-    <T> CompletableFuture<T> afterFlush(FileWork<T> work) {
-        return after(newest.thenCompose(none -> log.flush()), work);
-    }
-
-    /** Runs {@code work} on the executor, after the pending writes and before any later truncation. */
-    <T> CompletableFuture<T> inOrder(FileWork<T> work) {
-        return after(newest, work);
-    }
-
-    private <T> CompletableFuture<T> after(CompletableFuture<Void> before, FileWork<T> work) {
-        CompletableFuture<T> done = before.thenApplyAsync(
-                none -> {
-                    try {
-                        return work.run();
-                    } catch (LogException e) {
-                        throw new CompletionException(e);
-                    }
-                },
-                io);
-        newest = done.handle((result, failure) -> null);
-        return done;
-    }
-
-    /** Stores what must be on disk before the log start offset advances, and returns the new offset. */
-    interface Preparation {
-        long prepare() throws LogException;
-    }
-
-    /** Prepares and performs a change of the log start offset, after the pending writes and before any later truncation. */
-    CompletableFuture<Long> moveLogStart(Preparation preparation, Function<Long, CompletableFuture<Long>> move) {
-        CompletableFuture<Long> moved = inOrder(preparation::prepare).thenCompose(move);
-        newest = moved.handle((start, failure) -> null);
-        return moved;
+    /** Must precede each truncation, reset and reopening of the log. */
+    void cutting() {
+        cuts.incrementAndGet();
     }
 
     /**
-     * Completes when no write or change of the log start offset is pending. A truncation waits for it, so that no snapshot of the removed
-     * records is written afterwards (P41).
+     * Stores a state that must first be replayed. The replay runs beside the log's writes, and returns the work for a change. A failover does
+     * not wait for it: if the log is {@linkplain #cutting cut} meanwhile, the state may describe other records, so {@code ifCut} runs instead.
+     *
+     * <p>One replay runs at a time, up to the end of its change, because a move of the log start offset would delete the batches of another.
+     *
+     * @param change submits the work to the log
      */
-    CompletableFuture<Void> settled() {
-        return newest;
-    }
-
-    private void write(long endOffset, ByteBuffer bytes, boolean isEmpty) {
-        try {
-            // H19: the only copy runs without a damaged snapshot at its start, and its state is then unknown, not
-            // empty.
-            if (log.flushedEndOffset() >= endOffset && (!isEmpty || LogStarts.isComplete(log, endOffset))) {
-                log.writeProducerSnapshot(endOffset, bytes);
-            }
-        } catch (LogException e) {
-            throw new CompletionException(e);
-        }
+    <T> CompletableFuture<T> storeReplayed(
+            FileWork<FileWork<T>> replay, FileWork<T> ifCut, Function<FileWork<T>, CompletableFuture<T>> change) {
+        int cutsBefore = cuts.get();
+        CompletableFuture<T> stored = lastReplay
+                .thenCompose(_ -> FileWork.on(coldReads, replay))
+                .thenCompose(store -> change.apply(() -> (cuts.get() == cutsBefore ? store : ifCut).run()));
+        lastReplay = stored.exceptionally(_ -> null);
+        return stored;
     }
 }

@@ -18,9 +18,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The readers of a partition, and what they may see. They are served while the replica leads, or follows in the ISR (P55). A reader may
- * remove itself while it is called, so iterations use a copy of the set. <i>Confined to the partition loop.</i>
+ * remove itself while it is called, so iterations use a copy of the set. <i>Confined to the partition loop</i>, except for
+ * {@link #log()}, {@link #tiers()}, {@link #runtime()} and {@link #loop()}.
  */
-final class Readers implements ReadSource {
+final class Readers {
     private final Partition partition;
     private final Replica replica;
     private final PartitionLog log;
@@ -66,8 +67,7 @@ final class Readers implements ReadSource {
         }
     }
 
-    @Override
-    public void remove(PartitionReader reader) {
+    void remove(PartitionReader reader) {
         readers.remove(reader);
         forgetIfEmpty();
     }
@@ -172,10 +172,9 @@ final class Readers implements ReadSource {
         return new OffsetAnswer.Found(offset, OffsetAnswer.NO_TIMESTAMP, replica.leaderEpoch());
     }
 
-    // ---- ReadSource
+    // ---- the partition as a reader sees it
 
-    @Override
-    public boolean isLeader() {
+    boolean isLeader() {
         return replica.leader() != null;
     }
 
@@ -187,8 +186,8 @@ final class Readers implements ReadSource {
                 && replica.producers().isPresent();
     }
 
-    @Override
-    public boolean canFollowerServe(int node, long offset) {
+    /** Whether this replica leads, and the node is an in-sync follower that is connected and has reached the offset (P56). */
+    boolean canFollowerServe(int node, long offset) {
         Leader leader = replica.leader();
         return leader != null
                 && leader.isr().contains(node)
@@ -198,8 +197,8 @@ final class Readers implements ReadSource {
                                 && follower.match().writtenEndOffset() >= offset);
     }
 
-    @Override
-    public void redirectedTo(int node) {
+    /** Notes that a consumer was redirected to this follower. */
+    void redirectedTo(int node) {
         if (followersWithConsumers.isEmpty()) {
             followersWithConsumers = new HashSet<>();
         }
@@ -210,8 +209,8 @@ final class Readers implements ReadSource {
         return followersWithConsumers.contains(node);
     }
 
-    @Override
-    public OffsetAnswer.@Nullable Refused whyNotReadable(int leaderEpochOfReader, boolean allowsFollower) {
+    /** Returns why this replica cannot serve the reader now, or null. */
+    OffsetAnswer.@Nullable Refused whyNotReadable(int leaderEpochOfReader, boolean allowsFollower) {
         if (!isLeader() && !(allowsFollower && isServingFollower())) {
             return new OffsetAnswer.Refused(replica.refusal(), replica.refusalMessage());
         }
@@ -230,8 +229,8 @@ final class Readers implements ReadSource {
         return null;
     }
 
-    @Override
-    public OffsetAnswer.@Nullable Refused whyEndUnknown() {
+    /** Why the high watermark may not be the end of the committed records; null while the replica leads and cannot have been deposed. */
+    OffsetAnswer.@Nullable Refused whyEndUnknown() {
         Leader leader = replica.leader();
         // A successor may have committed more, and the latest offset must never decrease (I12).
         if (leader != null && leader.mayBeDeposed()) {
@@ -247,59 +246,51 @@ final class Readers implements ReadSource {
         return new OffsetAnswer.Refused(reason, "partition " + name() + ": " + why);
     }
 
-    @Override
-    public String name() {
+    String name() {
         return partition.name();
     }
 
-    @Override
-    public PartitionLoop loop() {
+    PartitionLoop loop() {
         return partition.loop();
     }
 
-    @Override
-    public PartitionRuntime runtime() {
+    PartitionRuntime runtime() {
         return runtime;
     }
 
-    @Override
-    public PartitionLog log() {
+    PartitionLog log() {
         return log;
     }
 
-    @Override
-    public Tiers tiers() {
+    Tiers tiers() {
         return tiers;
     }
 
-    @Override
-    public LogTail tail() {
+    LogTail tail() {
         return tail;
     }
 
-    @Override
-    public int leaderEpoch() {
+    int leaderEpoch() {
         return replica.leaderEpoch();
     }
 
-    @Override
-    public long highWatermark() {
+    /** Returns the offset below which readers may read (P18). */
+    long highWatermark() {
         Leader leader = replica.leader();
         return leader == null ? replica.highWatermark() : leader.visibleEndOffset();
     }
 
-    @Override
-    public long lastStableOffset() {
+    /** Returns the offset below which committed readers may read (T15). */
+    long lastStableOffset() {
         return replica.lastStableOffset();
     }
 
-    @Override
-    public AbortedIndex aborted() {
+    AbortedIndex aborted() {
         return aborted;
     }
 
-    @Override
-    public void failed(Throwable cause) {
+    /** Stops the replica because a reader's event has thrown. */
+    void failed(Throwable cause) {
         onFailure.accept(cause);
     }
 }

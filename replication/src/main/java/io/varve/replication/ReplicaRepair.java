@@ -2,13 +2,13 @@
 package io.varve.replication;
 
 import io.varve.storage.Donation;
+import io.varve.storage.FileWork;
 import io.varve.storage.LogException;
 import io.varve.storage.PartitionLog;
 import io.varve.storage.ProducerSnapshot;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 
 /** The parts of a repair that need a running replica, and not only its log. No method blocks. <i>Thread-safe.</i> */
@@ -50,21 +50,18 @@ public final class ReplicaRepair {
             return CompletableFuture.completedFuture(Optional.empty());
         }
         return CompletableFuture.supplyAsync(loop::nowMillis, loop::post)
-                .thenApplyAsync(nowMillis -> Optional.of(producersAt(offset, nowMillis)), runtime.coldReads());
+                .thenCompose(nowMillis ->
+                        FileWork.on(runtime.coldReads(), () -> Optional.of(producersAt(offset, nowMillis))));
     }
 
-    private ProducerSnapshot producersAt(long offset, long nowMillis) {
+    private ProducerSnapshot producersAt(long offset, long nowMillis) throws LogException {
         PartitionLog log = shell.tiers.log();
         long from = Math.max(offset, log.localStartOffset());
-        try {
-            LogStarts.Point point = LogStarts.at(log, shell.producers, from, runtime.allocator(), nowMillis, true);
-            if (log.localStartOffset() > from) {
-                throw new LogException(LogException.Kind.OUT_OF_RANGE, "the log start offset has moved past " + from);
-            }
-            return new ProducerSnapshot(from, point.producers());
-        } catch (LogException e) {
-            throw new CompletionException(e);
+        LogStarts.Point point = LogStarts.at(log, shell.producers, from, runtime.allocator(), nowMillis, true);
+        if (log.localStartOffset() > from) {
+            throw new LogException(LogException.Kind.OUT_OF_RANGE, "the log start offset has moved past " + from);
         }
+        return new ProducerSnapshot(from, point.producers());
     }
 
     /** Stores another replica's producer state, and completes with whether it is the one at the log start offset. */

@@ -40,9 +40,6 @@ final class ReplicaShell extends LoopMember {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaShell.class);
     private static final int REMOTE_TRIMS_MAX = 1024;
 
-    /** The replica's status as other threads see it. */
-    record Published(Role state, String detail, int leaderEpoch, int partitionEpoch) {}
-
     private final Partition partition;
     private final PartitionLoop loop;
     private final PartitionRuntime runtime;
@@ -60,7 +57,7 @@ final class ReplicaShell extends LoopMember {
     private int remoteTrims; // that wait for the store
 
     // volatile: written by the loop, read by any thread that asks for the status
-    private volatile Published published = new Published(Role.IDLE, "", 0, -1);
+    private volatile ReplicaStatus published = new ReplicaStatus(Role.IDLE, "", 0, -1);
     private volatile long highWatermark;
     private volatile long logEndOffset;
     private volatile long lastStableOffset;
@@ -92,7 +89,7 @@ final class ReplicaShell extends LoopMember {
                 replicaLog,
                 new Port(),
                 runtime.probe().leaderSettings());
-        this.aborted = new AbortedIndex(producers, log, replica, loop, snapshots);
+        this.aborted = new AbortedIndex(producers, log, replica, loop);
         this.readers = new Readers(partition, replica, tiers, tail, runtime, aborted, this::failed);
         this.lastStableOffset = replica.lastStableOffset();
         this.highWatermark = replica.highWatermark();
@@ -280,9 +277,7 @@ final class ReplicaShell extends LoopMember {
         }
         return new PartitionView(
                 status,
-                log.writtenEndOffset(),
                 leader == null ? List.of() : leader.isr(),
-                leader == null ? List.of() : leader.maximalIsr(),
                 leader == null ? List.of() : leader.followers(),
                 leader == null ? List.of() : leader.rejoinWaits(loop.nowNanos()),
                 loop.nowNanos());
@@ -413,9 +408,12 @@ final class ReplicaShell extends LoopMember {
     /** See {@link Partition#addMissingSnapshot}. */
     CompletableFuture<Optional<MissingSnapshots.Added>> addMissingSnapshot(long fromOffset) {
         long nowMillis = loop.nowMillis();
-        // Without a valid state, a truncation or a reset may be running, which a later write would not be ordered with.
+        // Without a valid state, a truncation or a reset may be running, under which the replay would read.
         return isActive() && replica.producers().isPresent()
-                ? snapshots.inOrder(() -> MissingSnapshots.addFirst(log, producers, fromOffset, nowMillis))
+                ? snapshots.storeReplayed(
+                        () -> MissingSnapshots.addFirst(log, producers, fromOffset, nowMillis),
+                        Optional::empty,
+                        log::change)
                 : CompletableFuture.completedFuture(Optional.empty());
     }
 
@@ -433,7 +431,7 @@ final class ReplicaShell extends LoopMember {
         if (snapshot.endOffset() > replica.highWatermark() || replica.role() == Role.TRUNCATING) {
             return CompletableFuture.completedFuture(false);
         }
-        return snapshots.inOrder(() -> {
+        return log.change(() -> {
             log.writeProducerSnapshot(snapshot.endOffset(), snapshot.state());
             return snapshot.endOffset() == log.logStartOffset();
         });
@@ -529,13 +527,12 @@ final class ReplicaShell extends LoopMember {
         if (epoch != epochOfKnownEnd) {
             epochOfKnownEnd = epoch;
         }
-        Published before = published;
-        Role state = replica.role();
-        if (before.state() != state
+        ReplicaStatus before = published;
+        if (before.role() != replica.role()
                 || before.leaderEpoch() != replica.leaderEpoch()
                 || before.partitionEpoch() != replica.partitionEpoch()
                 || !before.detail().equals(replica.detail())) {
-            published = new Published(state, replica.detail(), replica.leaderEpoch(), replica.partitionEpoch());
+            published = replica.status();
         }
     }
 
@@ -679,7 +676,7 @@ final class ReplicaShell extends LoopMember {
 
     // ---- any thread
 
-    Published published() {
+    ReplicaStatus published() {
         return published;
     }
 

@@ -304,17 +304,19 @@ class BoundedReplayTest {
     }
 
     private void trim(PartitionLog log, long offset) throws LogException {
-        LogStarts.keepProducers(log, owner, offset, Ages.UNKNOWN, true);
+        LogStarts.keepProducers(log, owner, offset, Ages.UNKNOWN, true).run();
         log.advanceLogStart(offset, log.writtenEndOffset()).join();
     }
 
     /** Returns the bytes replayed. */
     private long addMissing(PartitionLog log) throws LogException {
         long bytes = 0;
-        Optional<MissingSnapshots.Added> added = MissingSnapshots.addFirst(log, owner, 0, 0);
+        Optional<MissingSnapshots.Added> added =
+                MissingSnapshots.addFirst(log, owner, 0, 0).run();
         while (added.isPresent()) {
             bytes += added.get().replayedBytes();
-            added = MissingSnapshots.addFirst(log, owner, added.get().endOffset(), 0);
+            added = MissingSnapshots.addFirst(log, owner, added.get().endOffset(), 0)
+                    .run();
         }
         return bytes;
     }

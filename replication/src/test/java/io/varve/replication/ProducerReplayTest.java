@@ -3,6 +3,7 @@ package io.varve.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.fail;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.varve.loop.Ages;
@@ -20,12 +21,14 @@ import io.varve.storage.CompactionSettings;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.DirectoryIdentity;
 import io.varve.storage.DirectorySettings;
+import io.varve.storage.FileWork;
 import io.varve.storage.LogException;
 import io.varve.storage.LogId;
 import io.varve.storage.LogSettings;
 import io.varve.storage.PartitionLog;
 import io.varve.storage.testkit.SimFs;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -117,7 +120,7 @@ class ProducerReplayTest {
     void shouldCallTheStartingPointOfTheOnlyCopyIncompleteIfItNeedsADamagedSnapshot() throws Exception { // P34, P41
         assertThat(uncheckedStartAt(0).complete()).isTrue();
         moveStart(6);
-        LogStarts.keepProducers(log, owner, 12, Ages.UNKNOWN, true);
+        LogStarts.keepProducers(log, owner, 12, Ages.UNKNOWN, true).run();
         assertThat(uncheckedStartAt(6).complete()).isTrue();
 
         files.flipBit(snapshot(6), 300);
@@ -133,10 +136,54 @@ class ProducerReplayTest {
     void shouldDoWithoutASnapshotWhoseBatchesAreStillThere() throws Exception {
         ProducerStates right = replay(true);
         moveStart(6);
-        LogStarts.keepProducers(log, owner, 12, Ages.UNKNOWN, true);
+        LogStarts.keepProducers(log, owner, 12, Ages.UNKNOWN, true).run();
         files.flipBit(snapshot(12), 300);
 
         assertThat(replay(true).sameAs(right)).isTrue();
+    }
+
+    @Test
+    void shouldStoreASnapshotInOrderWithTheTruncationsOfTheLog() throws Exception {
+        var snapshotter = new ProducerSnapshotter("t-0", log, _ -> fail("a snapshot needs no other thread"));
+
+        assertThat(snapshotter.take(replay(true), 18)).isCompleted();
+        assertThat(files.exists(snapshot(18))).isTrue();
+
+        log.truncateTo(12).join();
+        assertThat(files.exists(snapshot(18))).isFalse();
+    }
+
+    @Test
+    void shouldNeitherStoreNorMoveToAStateThatWasReplayedBeforeACut() throws Exception {
+        var coldReads = new ArrayDeque<Runnable>();
+        var snapshotter = new ProducerSnapshotter("t-0", log, coldReads::add);
+        FileWork<Long> replayed = LogStarts.keepProducers(log, owner, 12, Ages.UNKNOWN, true);
+        var moved = snapshotter.storeReplayed(
+                () -> replayed, log::logStartOffset, work -> log.advanceLogStart(work, 18, true));
+
+        snapshotter.cutting();
+        log.truncateTo(6).join();
+        stage(TestBatches.idempotent(7, 0, 0, 12));
+        coldReads.remove().run();
+
+        assertThat(moved).isCompletedWithValue(0L);
+        assertThat(files.exists(snapshot(12))).isFalse();
+    }
+
+    @Test
+    void shouldStoreTheSnapshotAtTheNewStartAgainIfALaterOneHasReplacedIt() throws Exception {
+        ProducerStates right = replay(true);
+        log.checkpointHighWatermark(18);
+        LogStarts.keepProducers(log, owner, 12, Ages.UNKNOWN, true).run();
+        FileWork<Long> found = LogStarts.keepProducers(log, owner, 12, Ages.UNKNOWN, true);
+        log.writeProducerSnapshot(18, right.encode());
+        assertThat(files.exists(snapshot(12))).isFalse();
+
+        log.advanceLogStart(found, 18, true).join();
+
+        log.truncateTo(15).join();
+        assertThat(replay(true).size()).isEqualTo(2);
+        assertThat(files.exists(snapshot(12))).isTrue();
     }
 
     @Test
@@ -190,7 +237,7 @@ class ProducerReplayTest {
     @Test
     void shouldFindTheRangesBelowALogStartThatWasPreparedButNeverMoved() throws Exception { // T18
         stage(TestBatches.transactional(9, 0, 0, 1), TestBatches.marker(9, 0, false, 1), TestBatches.of(1));
-        LogStarts.keepProducers(log, owner, 20, Ages.UNKNOWN, true);
+        LogStarts.keepProducers(log, owner, 20, Ages.UNKNOWN, true).run();
 
         List<AbortedRanges.File> listed =
                 replay(true).transactions().aborted().view().files(18, 19);
@@ -244,7 +291,7 @@ class ProducerReplayTest {
     }
 
     private void moveStart(long offset) throws LogException {
-        LogStarts.keepProducers(log, owner, offset, Ages.UNKNOWN, true);
+        LogStarts.keepProducers(log, owner, offset, Ages.UNKNOWN, true).run();
         log.advanceLogStart(offset, log.writtenEndOffset()).join();
     }
 

@@ -233,7 +233,7 @@ public interface PartitionLog {
      * Durably stores the producer state as of {@code endOffset}, and deletes obsolete snapshots. It keeps the newest
      * snapshot at or below the log start offset, from which a replica can be rebuilt, those at the starts to which a
      * crash can revert, one for each {@link LogSettings#snapshotIntervalBytes interval} (H19), the newest one that no
-     * truncation can remove, and all later ones. The caller must order it with the changes of the log start offset.
+     * truncation can remove, and all later ones. Call it within a {@link #change}.
      */
     void writeProducerSnapshot(long endOffset, ByteBuffer state) throws LogException;
 
@@ -301,6 +301,16 @@ public interface PartitionLog {
      */
     CompletableFuture<Void> flush();
 
+    /**
+     * Runs work that writes or deletes producer snapshots or files of aborted ranges. It sees every earlier change and no later one, so it
+     * cannot store a description of records that a truncation has just removed (P41). Appends wait for it, so it must not replay the log.
+     * Its failure does not fail the log.
+     */
+    <T> CompletableFuture<T> change(FileWork<T> work);
+
+    /** As {@link #change}, after a {@link #flush} has succeeded, for files that describe the batches staged so far. */
+    <T> CompletableFuture<T> changeAfterFlush(FileWork<T> work);
+
     /** Starts a new segment, unless the active segment is empty. */
     CompletableFuture<Void> roll();
 
@@ -332,13 +342,18 @@ public interface PartitionLog {
      * Durably advances the log start offset to the lower of {@code offset} and {@code highWatermark}, and deletes the
      * segments below it. The start never moves back (P37). Completes with the new start, which may be inside a batch.
      */
-    CompletableFuture<Long> advanceLogStart(long offset, long highWatermark);
+    default CompletableFuture<Long> advanceLogStart(long offset, long highWatermark) {
+        return advanceLogStart(() -> offset, highWatermark, true);
+    }
 
     /**
-     * Does what {@link #advanceLogStart} does, but the new start becomes durable only with the next checkpoint or when
-     * a segment is deleted. Use it when the same start would be computed again after a crash.
+     * As {@link #advanceLogStart(long, long)}, to the offset that {@code preparation} returns. Both are one {@link #change}, so no other one
+     * can delete the snapshot that the preparation has stored or found at the new start.
+     *
+     * @param durably false if the same start would be computed again after a crash. It then becomes durable only with the next checkpoint
+     *     or when a segment is deleted
      */
-    CompletableFuture<Long> expireBelow(long offset, long highWatermark);
+    CompletableFuture<Long> advanceLogStart(FileWork<Long> preparation, long highWatermark, boolean durably);
 
     /**
      * Performs periodic maintenance. It rolls the active segment if its first record was seen at least

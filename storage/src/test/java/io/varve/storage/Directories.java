@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
@@ -63,7 +64,7 @@ final class Directories {
 
     /** One pass of retention, as a leader makes it. */
     static long retain(PartitionLog log, long nowMillis, long highWatermark) throws LogException {
-        return log.expireBelow(log.retentionStart(Ages.at(nowMillis), highWatermark), highWatermark)
+        return expireBelow(log, log.retentionStart(Ages.at(nowMillis), highWatermark), highWatermark)
                 .join();
     }
 
@@ -102,5 +103,10 @@ final class Directories {
                 2 + random.nextInt(4),
                 random.nextInt(5) * 8000,
                 0);
+    }
+
+    /** Advances the log start offset as retention does, without a checkpoint of its own. */
+    static CompletableFuture<Long> expireBelow(PartitionLog log, long offset, long highWatermark) {
+        return log.advanceLogStart(() -> offset, highWatermark, false);
     }
 }

@@ -101,7 +101,8 @@ class FullDiskTest extends LogFixture {
         appendRecords(30);
         Directories.deleteBallast(files);
         fillDisk(0);
-        assertThatThrownBy(() -> pool.directly(() -> log.expireBelow(32, 32).join()))
+        assertThatThrownBy(() ->
+                        pool.directly(() -> Directories.expireBelow(log, 32, 32).join()))
                 .hasMessageContaining("No space left");
 
         fillDisk(1000);
@@ -261,7 +262,7 @@ class FullDiskTest extends LogFixture {
     private void trimOneSegmentToItsLastTwoRecords() throws Exception {
         log.configure(LogSettings.DEFAULT);
         appendRecords(30);
-        pool.directly(() -> log.expireBelow(30, 30).join());
+        pool.directly(() -> Directories.expireBelow(log, 30, 30).join());
     }
 
     private void appendRecords(int count) throws Exception {

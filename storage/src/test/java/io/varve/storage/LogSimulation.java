@@ -270,7 +270,7 @@ final class LogSimulation {
             return;
         }
         assertThat(wanted).isBetween(log.logStartOffset(), Math.max(highWatermark, log.logStartOffset()));
-        if (change(log.expireBelow(wanted, highWatermark))) { // durable with the next checkpoint
+        if (change(Directories.expireBelow(log, wanted, highWatermark))) { // durable with the next checkpoint
             assertThat(log.logStartOffset()).isEqualTo(wanted);
         }
         change(log.tidy(clock * 1_000_000));

@@ -193,7 +193,7 @@ class PartitionLogTest extends LogFixture {
         for (long end : new long[] {80, 40, 85}) {
             log.writeProducerSnapshot(end, ByteBuffer.wrap(new byte[] {(byte) end}));
             if (end == 40) {
-                assertThat(log.expireBelow(40, 90).join()).isEqualTo(40);
+                assertThat(Directories.expireBelow(log, 40, 90).join()).isEqualTo(40);
             }
         }
         assertThat(log.producerSnapshot(40).orElseThrow().endOffset()).isEqualTo(40);
@@ -211,7 +211,7 @@ class PartitionLogTest extends LogFixture {
         log.checkpointHighWatermark(20);
         for (long start : new long[] {2, 4, 6, 8}) {
             log.writeProducerSnapshot(start, ByteBuffer.allocate(1));
-            log.expireBelow(start, 20).join();
+            Directories.expireBelow(log, start, 20).join();
             if (start == 2) {
                 directory.checkpoint();
             }
@@ -258,7 +258,7 @@ class PartitionLogTest extends LogFixture {
         for (long start = 2; start <= 100; start += 2) {
             log.writeProducerSnapshot(start, ByteBuffer.allocate(1));
             files.failAfter(SimFs.Operation.RENAME, 1);
-            if (log.expireBelow(start, 200)
+            if (Directories.expireBelow(log, start, 200)
                     .handle((moved, failure) -> failure == null)
                     .join()) {
                 assertThatThrownBy(directory::checkpoint).isInstanceOf(LogException.class);
@@ -270,7 +270,7 @@ class PartitionLogTest extends LogFixture {
             log.producerSnapshot(end).ifPresent(snapshot -> kept.add(snapshot.endOffset()));
         }
         assertThat(kept).hasSizeLessThanOrEqualTo(10).contains(log.logStartOffset());
-        assertThat(log.expireBelow(100, 200).join()).isEqualTo(100);
+        assertThat(Directories.expireBelow(log, 100, 200).join()).isEqualTo(100);
     }
 
     /** Advances the start to 12 in steps of 2, of which only the first gets a successful checkpoint. */
@@ -281,7 +281,7 @@ class PartitionLogTest extends LogFixture {
         log.checkpointHighWatermark(20);
         for (long start = 2; start <= 12; start += 2) {
             log.writeProducerSnapshot(start, ByteBuffer.allocate(1));
-            log.expireBelow(start, 20).join();
+            Directories.expireBelow(log, start, 20).join();
             if (start == 2) {
                 directory.checkpoint();
             } else {

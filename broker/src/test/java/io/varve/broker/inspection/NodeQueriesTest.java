@@ -115,8 +115,6 @@ class NodeQueriesTest {
                 new PartitionView(
                         new PartitionStatus(
                                 Role.LEADING, "", 5, 7, new PartitionStatus.Positions(100, 180, 200, 200, 1_000)),
-                        200,
-                        List.of(1, 2),
                         List.of(1, 2),
                         List.of(
                                 follower(1, FollowerView.State.STREAM, PeerStream.DATA, 190, 40),

@@ -4,14 +4,10 @@ package io.varve.replication.port;
 import io.varve.replication.Role;
 
 /**
- * A snapshot of a replica's role, epochs and offsets. <i>Immutable.</i>
+ * A snapshot of a replica's role and epochs. <i>Immutable.</i>
  *
  * @param detail why the replica is not healthy, or empty
  * @param leaderEpoch the newest known leader epoch, or 0
  * @param partitionEpoch the newest known partition epoch, or -1
  */
-public record ReplicaStatus(
-        Role role, String detail, int leaderEpoch, int partitionEpoch, long highWatermark, Ends ends) {
-    /** The offsets of the replica's log. The end offsets are exclusive. */
-    public record Ends(long logStartOffset, long stagedEndOffset, long writtenEndOffset, long flushedEndOffset) {}
-}
+public record ReplicaStatus(Role role, String detail, int leaderEpoch, int partitionEpoch) {}

@@ -859,14 +859,7 @@ public final class Replica {
     }
 
     public ReplicaStatus status() {
-        return new ReplicaStatus(
-                role(),
-                detail(),
-                leaderEpoch(),
-                partitionEpoch(),
-                highWatermark(),
-                new ReplicaStatus.Ends(
-                        log.logStartOffset(), log.stagedEndOffset(), log.writtenEndOffset(), log.flushedEndOffset()));
+        return new ReplicaStatus(role(), detail(), leaderEpoch(), partitionEpoch());
     }
 
     /** Returns the error for an append or a read while this replica is not the leader. */

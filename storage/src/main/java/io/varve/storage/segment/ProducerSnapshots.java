@@ -104,7 +104,7 @@ public final class ProducerSnapshots {
     /**
      * Deletes the obsolete snapshots. Of those that no truncation can remove, it keeps the newest, one for each interval, and the newest at
      * or below each log start offset that is possible after a crash. It also keeps the one just written, because the start may be about to
-     * move there. Only a write may delete snapshots above the start, because its caller orders it with the moves of the start.
+     * move there. Only a write may delete snapshots above the start, because it is a change of the log, as the moves of the start are.
      */
     private void deleteOld(long justWritten) throws IOException {
         deleteBelowStart();
@@ -222,18 +222,22 @@ public final class ProducerSnapshots {
      * Deletes the damaged snapshots, which would otherwise cause repeated warnings. The one at the log start offset is kept, because its
      * loss would otherwise go undetected.
      */
-    public synchronized void deleteDamaged() throws IOException {
-        Optional<Damage> atStart = damageAtStart();
-        long keptUpTo = atStart.map(Damage::offset).orElse(-1L);
+    public void deleteDamaged() throws IOException {
         for (long end : ends()) {
-            if (end > keptUpTo && !isIntact(files, path(end))) {
-                LOG.warn(
-                        "log {}: deleting the damaged producer snapshot at offset {}; the producer state can be"
-                                + " rebuilt from an older snapshot and a longer replay",
-                        state.id,
-                        end);
-                delete(end);
-            }
+            deleteIfDamaged(end); // Appends wait behind a change that needs the lock, so it is taken for each file.
+        }
+    }
+
+    private synchronized void deleteIfDamaged(long end) throws IOException {
+        if (!isIntact(files, path(end))
+                && files.exists(path(end))
+                && end > damageAtStart().map(Damage::offset).orElse(-1L)) {
+            LOG.warn(
+                    "log {}: deleting the damaged producer snapshot at offset {}; the producer state can be"
+                            + " rebuilt from an older snapshot and a longer replay",
+                    state.id,
+                    end);
+            delete(end);
         }
     }
 

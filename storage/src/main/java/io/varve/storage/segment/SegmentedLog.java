@@ -13,6 +13,7 @@ import io.varve.storage.Damage;
 import io.varve.storage.Durability;
 import io.varve.storage.EpochEntry;
 import io.varve.storage.ErasurePass;
+import io.varve.storage.FileWork;
 import io.varve.storage.Hole;
 import io.varve.storage.IoPool.Step;
 import io.varve.storage.LogArrivals;
@@ -371,9 +372,20 @@ public final class SegmentedLog implements PartitionLog {
 
     @Override
     public CompletableFuture<Void> flush() {
-        return writer.submitAction(Step.FLUSH, () -> {
+        return changeAfterFlush(() -> true).thenAccept(_ -> {});
+    }
+
+    @Override
+    public <T> CompletableFuture<T> change(FileWork<T> work) {
+        return writer.submit(Step.CHANGE, work::run);
+    }
+
+    @Override
+    public <T> CompletableFuture<T> changeAfterFlush(FileWork<T> work) {
+        return writer.submit(Step.FLUSH, () -> {
             writer.flushOrFail();
             writer.reportProgress();
+            return work.run();
         });
     }
 
@@ -393,13 +405,8 @@ public final class SegmentedLog implements PartitionLog {
     }
 
     @Override
-    public CompletableFuture<Long> advanceLogStart(long offset, long highWatermark) {
-        return writer.submit(Step.CHANGE, () -> moveStart(offset, highWatermark, true));
-    }
-
-    @Override
-    public CompletableFuture<Long> expireBelow(long offset, long highWatermark) {
-        return writer.submit(Step.CHANGE, () -> moveStart(offset, highWatermark, false));
+    public CompletableFuture<Long> advanceLogStart(FileWork<Long> preparation, long highWatermark, boolean durably) {
+        return writer.submit(Step.CHANGE, () -> moveStart(preparation.run(), highWatermark, durably));
     }
 
     @Override
