@@ -25,6 +25,7 @@ import io.varve.node.upkeep.JobScheduler;
 import io.varve.node.upkeep.Upkeep;
 import io.varve.replication.port.ReplicationCounters;
 import io.varve.storage.LogException;
+import io.varve.storage.PartitionLog;
 import io.varve.storage.file.RealFiles;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -122,7 +123,8 @@ final class UpkeepStep implements NodeStep {
         CompactionConfig compaction = config.timers().compaction();
         var rate = new JobScheduler.Rate(() -> ClusterConfigs.of(partitions.image())
                 .number(config.identity().id(), ClusterConfigCatalog.COMPACTION_RATE, compaction.bytesPerSecond()));
-        Compactor starting = new Compactor(compaction, partitions.partitions().table(), space, memory, clock);
+        Compactor starting = new Compactor(
+                compaction, partitions.partitions().table(), space, memory, clock, PartitionLog::compaction);
         compactor = starting;
         new NodeGauges(metrics.registry()).bindBackgroundWork(starting, threads.pace());
         data.directory().limitRewrites(space);

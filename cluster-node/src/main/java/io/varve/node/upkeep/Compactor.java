@@ -55,7 +55,13 @@ public final class Compactor {
     /** A log's latest pass has skipped segments, the smallest of which needs this room. */
     private record Shortage(long neededBytes, long retryAtNanos) {}
 
+    /** Starts a pass as {@link PartitionLog#compaction} does. The simulator shrinks the key map here, so that its few keys overflow it. */
+    public interface Passes {
+        Optional<CompactionPass> begin(PartitionLog log, CompactionRequest request);
+    }
+
     private final CompactionConfig config;
+    private final Passes passes;
     private final PartitionTable partitions;
     private final CompactionSpace disk;
     private final StateMemory memory;
@@ -71,7 +77,9 @@ public final class Compactor {
             PartitionTable partitions,
             CompactionSpace disk,
             StateMemory memory,
-            LoopClock clock) {
+            LoopClock clock,
+            Passes passes) {
+        this.passes = passes;
         this.config = config;
         this.partitions = partitions;
         this.disk = disk;
@@ -233,8 +241,7 @@ public final class Compactor {
                     return clock.nanoTime() - beganNanos < ANSWER_NANOS ? OptionalLong.of(0) : OptionalLong.empty();
                 }
                 pass = stable.join()
-                        .map(this::request)
-                        .flatMap(hosted.log()::compaction)
+                        .flatMap(known -> passes.begin(hosted.log(), request(known)))
                         .orElse(null);
             }
             if (pass == null || pass.isDone()) {

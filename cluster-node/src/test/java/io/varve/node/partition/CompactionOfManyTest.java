@@ -68,7 +68,8 @@ class CompactionOfManyTest {
                     table,
                     new CompactionDisk(disk, () -> {}),
                     StateMemory.unbounded(),
-                    LoopClock.SYSTEM);
+                    LoopClock.SYSTEM,
+                    PartitionLog::compaction);
 
             new Maintenance(scheduler, Runnable::run, 1, new BackgroundPace(() -> 0), tasks)
                     .add(compactor.userTopics(), Job.Kind.COMPACTION, null, Duration.ZERO);

@@ -63,7 +63,11 @@ public final class TestReplicas {
                 new DiskConfig(0, 0, Duration.ofSeconds(1)), 1, watchedDirectory, new NodeHealth(), why -> {});
         var config = new CompactionConfig(Duration.ofSeconds(1), 1 << 30, 1 << 20);
         return new Compaction(new Compactor(
-                config, table, new CompactionDisk(disk, () -> {}), StateMemory.unbounded(), new LoopClock() {
+                config,
+                table,
+                new CompactionDisk(disk, () -> {}),
+                StateMemory.unbounded(),
+                new LoopClock() {
                     @Override
                     public long nanoTime() {
                         return System.nanoTime();
@@ -73,7 +77,8 @@ public final class TestReplicas {
                     public long currentTimeMillis() {
                         return nowMillis;
                     }
-                }));
+                },
+                PartitionLog::compaction));
     }
 
     /** Runs a compactor's job of the users' topics on the calling thread. */

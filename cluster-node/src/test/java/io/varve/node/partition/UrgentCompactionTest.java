@@ -198,6 +198,7 @@ class UrgentCompactionTest {
                 table,
                 new CompactionDisk(disk, this::measure),
                 StateMemory.unbounded(),
-                LoopClock.SYSTEM);
+                LoopClock.SYSTEM,
+                PartitionLog::compaction);
     }
 }

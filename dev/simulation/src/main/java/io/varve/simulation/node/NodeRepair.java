@@ -6,13 +6,19 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.peer.PeerCalls;
 import io.varve.loop.Loop;
 import io.varve.metadata.DiskSpace;
+import io.varve.node.config.ScrubConfig;
+import io.varve.node.health.NodeHealth;
 import io.varve.node.repair.Donor;
 import io.varve.node.repair.HoleRepair;
 import io.varve.node.repair.RepairNode;
 import io.varve.node.repair.ReplacedLogs;
+import io.varve.node.upkeep.Job;
+import io.varve.node.upkeep.JobScheduler;
+import io.varve.node.upkeep.Scrubber;
 import io.varve.proto.internal.v1.RepairReadRequest;
 import io.varve.proto.internal.v1.RepairReadResponse;
 import io.varve.proto.internal.v1.ScrubReplicaRequest;
+import io.varve.replication.MissingSnapshots;
 import io.varve.simulation.client.ClientAnswer;
 import io.varve.simulation.client.NodeFront;
 import io.varve.simulation.engine.Shape;
@@ -20,6 +26,7 @@ import io.varve.simulation.engine.SimRandom;
 import io.varve.storage.DataDirectory;
 import io.varve.storage.LogId;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -32,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class NodeRepair implements PeerCalls {
     private static final Duration SWEEP = Duration.ofSeconds(1);
+    private static final ScrubConfig SCRUB = new ScrubConfig(80 << 10, Duration.ofMillis(500));
     private static final int ONE_IN_CRASH = 8;
     private static final int PATCH_OPERATIONS_MAX = 12;
 
@@ -65,7 +73,13 @@ final class NodeRepair implements PeerCalls {
     void beginScrub() {
         if (!scrubs) {
             scrubs = true;
-            node.every(NodeScrub.STEP_NANOS, "scrub", new NodeScrub(resources.directory())::step);
+            var scrubber = new Scrubber(
+                    resources.directory(),
+                    SCRUB,
+                    this::addSnapshot,
+                    new NodeHealth(),
+                    () -> Instant.ofEpochMilli(node.loop().clock().currentTimeMillis()));
+            node.jobs().add(scrubber, Job.Kind.SCRUB, new JobScheduler.Rate(SCRUB::bytesPerSecond), Duration.ZERO);
             repair().sweep(new ReplacedLogs(
                     resources,
                     () -> node.diskSpace() == DiskSpace.FULL,
@@ -73,6 +87,14 @@ final class NodeRepair implements PeerCalls {
                             node.brokerEpoch() > 0 && node.image().index() >= node.brokerEpoch()),
                     SWEEP));
         }
+    }
+
+    private CompletableFuture<Optional<MissingSnapshots.Added>> addSnapshot(LogId id, long fromOffset) {
+        return resources
+                .replicas()
+                .apply(id)
+                .map(replica -> replica.addMissingSnapshot(fromOffset))
+                .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()));
     }
 
     void check(LogId id) {

@@ -166,7 +166,7 @@ final class NodeReplicas implements NodeFacts, PartitionEvents {
                 var unused = partition.trim(offset).thenAccept(answer -> watch.trimAnswered(partition.id(), answer));
             } else {
                 partition.hold().moveTo(heldOffsets.applyAsLong(partition.id()));
-                // H19: the scrubber replaces the snapshots that faults have prevented or damaged.
+                // H19: faults prevent snapshots in every mode, but the scrubber that adds them runs only after damage.
                 var unused = partition.maintain(ages).thenCompose(start -> partition.addMissingSnapshot(0));
             }
         }

@@ -25,6 +25,7 @@ import io.varve.node.push.ReplicaPush;
 import io.varve.node.registration.BrokerEpochs;
 import io.varve.node.registration.BrokerSession;
 import io.varve.node.registration.ProducerIdBlocks;
+import io.varve.node.upkeep.Maintenance;
 import io.varve.replication.LoopGroup;
 import io.varve.replication.Partition;
 import io.varve.replication.link.NodeIdentity;
@@ -484,6 +485,10 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
     private ReplicaAnswer report(SimReach.Question asked) {
         return new ReplicaReports(directory, replicas.partitions().table(), this::brokerEpoch)
                 .report(asked.broker().brokerEpoch(), asked.replica());
+    }
+
+    Maintenance jobs() {
+        return disk.jobs();
     }
 
     NodeProgress progress() {
