@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.storage;
 
+import java.nio.ByteBuffer;
 import java.util.UUID;
 
 /**
@@ -10,6 +11,9 @@ import java.util.UUID;
  * <p><i>Immutable.</i>
  */
 public record LogId(UUID topicId, int partition) implements Comparable<LogId> {
+    /** The size of the binary form: the topic id, and the partition as an int32. */
+    public static final int BYTES = 2 * Long.BYTES + Integer.BYTES;
+
     private static final int ID_CHARS = 22;
 
     public LogId {
@@ -29,6 +33,18 @@ public record LogId(UUID topicId, int partition) implements Comparable<LogId> {
             throw new IllegalArgumentException("\"" + text + "\" is not a valid log name");
         }
         return parsed;
+    }
+
+    /** Reads the binary form, and advances the buffer. */
+    public static LogId read(ByteBuffer in) {
+        return new LogId(new UUID(in.getLong(), in.getLong()), in.getInt());
+    }
+
+    /** Writes the binary form, and returns the advanced buffer. */
+    public ByteBuffer writeTo(ByteBuffer out) {
+        return out.putLong(topicId.getMostSignificantBits())
+                .putLong(topicId.getLeastSignificantBits())
+                .putInt(partition);
     }
 
     @Override

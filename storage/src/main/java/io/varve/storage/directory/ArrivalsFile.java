@@ -12,7 +12,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,7 +60,7 @@ final class ArrivalsFile {
     private void decode(ByteBuffer in, Map<LogId, SegmentedLog> logs) { // holds this
         file.found(in);
         while (in.hasRemaining()) {
-            SegmentedLog log = logs.get(new LogId(new UUID(in.getLong(), in.getLong()), in.getInt()));
+            SegmentedLog log = logs.get(LogId.read(in));
             int leaderEpoch = in.getInt();
             byte[] encoded = new byte[in.getInt()];
             in.get(encoded);
@@ -77,16 +76,12 @@ final class ArrivalsFile {
         logs.forEach((id, log) -> all.put(id, log.arrivals().known()));
         all.values().removeIf(known -> known.arrivals().endOffset() == 0);
         ByteBuffer out = ByteBuffer.allocate(all.values().stream()
-                .mapToInt(known -> TimersFile.ID_BYTES
-                        + 2 * Integer.BYTES
-                        + known.arrivals().encode().length)
+                .mapToInt(known ->
+                        LogId.BYTES + 2 * Integer.BYTES + known.arrivals().encode().length)
                 .sum());
         all.forEach((id, known) -> {
             byte[] encoded = known.arrivals().encode();
-            TimersFile.putId(out, id)
-                    .putInt(known.leaderEpoch())
-                    .putInt(encoded.length)
-                    .put(encoded);
+            id.writeTo(out).putInt(known.leaderEpoch()).putInt(encoded.length).put(encoded);
         });
         file.store(out.flip());
     }

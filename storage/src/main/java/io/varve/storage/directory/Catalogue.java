@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.UUID;
 
 /**
  * The list of the logs in a storage directory. Each entry records that a log was added or removed. A log that is recreated under the same
@@ -41,6 +40,7 @@ final class Catalogue implements AutoCloseable {
 
     private Catalogue(EntryFile entries) {
         this.entries = entries;
+        entries.loadedEntries().forEach(this::replay);
     }
 
     static void create(FileStore files, Path path) throws IOException {
@@ -48,20 +48,12 @@ final class Catalogue implements AutoCloseable {
     }
 
     static Catalogue open(FileStore files, Path path) throws IOException {
-        return of(EntryFile.open(files, path, MAGIC, PAYLOAD_BYTES));
+        return new Catalogue(EntryFile.open(files, path, MAGIC, PAYLOAD_BYTES));
     }
 
     /** Reads the file without changing it. */
     static Catalogue inspect(FileStore files, Path path) throws IOException {
-        return of(EntryFile.inspect(files, path, MAGIC, PAYLOAD_BYTES));
-    }
-
-    private static Catalogue of(EntryFile entries) {
-        Catalogue catalogue = new Catalogue(entries);
-        for (ByteBuffer entry : catalogue.entries.loadedEntries()) {
-            catalogue.replay(entry);
-        }
-        return catalogue;
+        return new Catalogue(EntryFile.inspect(files, path, MAGIC, PAYLOAD_BYTES));
     }
 
     private synchronized void replay(ByteBuffer entry) {
@@ -135,15 +127,11 @@ final class Catalogue implements AutoCloseable {
     }
 
     private static LogId id(ByteBuffer entry) {
-        return new LogId(new UUID(entry.getLong(4), entry.getLong(12)), entry.getInt(20));
+        return LogId.read(entry.slice(4, LogId.BYTES));
     }
 
     private static ByteBuffer entry(int kind, LogId id, long incarnation) {
-        return ByteBuffer.allocate(PAYLOAD_BYTES)
-                .putInt(kind)
-                .putLong(id.topicId().getMostSignificantBits())
-                .putLong(id.topicId().getLeastSignificantBits())
-                .putInt(id.partition())
+        return id.writeTo(ByteBuffer.allocate(PAYLOAD_BYTES).putInt(kind))
                 .putLong(incarnation)
                 .flip();
     }

@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Checkpoints {
     private static final long MAGIC = 0x5652_5643_484b_5031L; // VRVCHKP1
-    private static final int ENTRY_BYTES = 2 * Long.BYTES + Integer.BYTES + 3 * Long.BYTES;
+    private static final int ENTRY_BYTES = LogId.BYTES + 3 * Long.BYTES;
 
     /** The logs whose checkpoints the file stores. */
     interface Source {
@@ -60,7 +59,7 @@ final class Checkpoints {
         ByteBuffer bytes = content.get();
         Map<LogId, Checkpoint> found = new TreeMap<>();
         while (bytes.remaining() >= ENTRY_BYTES) {
-            LogId id = new LogId(new UUID(bytes.getLong(), bytes.getLong()), bytes.getInt());
+            LogId id = LogId.read(bytes);
             found.put(id, new Checkpoint(bytes.getLong(), bytes.getLong(), bytes.getLong()));
         }
         return Optional.of(found);
@@ -100,9 +99,7 @@ final class Checkpoints {
 
     private void replaceIfChanged(Map<LogId, Checkpoint> checkpoints) throws IOException { // holds this
         ByteBuffer content = ByteBuffer.allocate(checkpoints.size() * ENTRY_BYTES);
-        checkpoints.forEach((id, checkpoint) -> content.putLong(id.topicId().getMostSignificantBits())
-                .putLong(id.topicId().getLeastSignificantBits())
-                .putInt(id.partition())
+        checkpoints.forEach((id, checkpoint) -> id.writeTo(content)
                 .putLong(checkpoint.highWatermark())
                 .putLong(checkpoint.recoveryPoint())
                 .putLong(checkpoint.logStartOffset()));

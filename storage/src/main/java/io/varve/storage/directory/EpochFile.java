@@ -12,7 +12,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.UUID;
 
 /**
  * The epoch chains of all logs. An entry either adds a leader epoch to one log's chain or truncates that chain.
@@ -34,12 +33,13 @@ final class EpochFile implements AutoCloseable {
     private static final int TRUNCATED = 2;
 
     private final EntryFile entries;
-    private final boolean damaged;
     private final Map<LogId, EpochChain> chains = new TreeMap<>();
 
-    private EpochFile(EntryFile entries, boolean damaged) {
+    private EpochFile(EntryFile entries) {
         this.entries = entries;
-        this.damaged = damaged;
+        if (!entries.damaged()) {
+            entries.loadedEntries().forEach(this::replay);
+        }
     }
 
     static void create(FileStore files, Path path) throws IOException {
@@ -47,26 +47,16 @@ final class EpochFile implements AutoCloseable {
     }
 
     static EpochFile open(FileStore files, Path path) throws IOException {
-        return of(EntryFile.open(files, path, MAGIC, PAYLOAD_BYTES));
+        return new EpochFile(EntryFile.open(files, path, MAGIC, PAYLOAD_BYTES));
     }
 
     /** Reads the file without changing it. */
     static EpochFile inspect(FileStore files, Path path) throws IOException {
-        return of(EntryFile.inspect(files, path, MAGIC, PAYLOAD_BYTES));
-    }
-
-    private static EpochFile of(EntryFile entries) {
-        EpochFile opened = new EpochFile(entries, entries.damaged());
-        if (!opened.damaged) {
-            for (ByteBuffer entry : entries.loadedEntries()) {
-                opened.replay(entry);
-            }
-        }
-        return opened;
+        return new EpochFile(EntryFile.inspect(files, path, MAGIC, PAYLOAD_BYTES));
     }
 
     private void replay(ByteBuffer entry) {
-        LogId id = new LogId(new UUID(entry.getLong(4), entry.getLong(12)), entry.getInt(20));
+        LogId id = LogId.read(entry.slice(4, LogId.BYTES));
         EpochChain chain = chains.getOrDefault(id, EpochChain.EMPTY);
         long offset = entry.getLong(28);
         chains.put(
@@ -78,7 +68,7 @@ final class EpochFile implements AutoCloseable {
 
     /** Returns whether the file is damaged, in which case the chains are rebuilt from the batches. */
     boolean damaged() {
-        return damaged;
+        return entries.damaged();
     }
 
     /** Returns the log's chain as it was when the file was opened. */
@@ -104,7 +94,7 @@ final class EpochFile implements AutoCloseable {
                 chain.forEach(epoch -> kept.add(entry(STARTED, id, epoch.leaderEpoch(), epoch.startOffset()))));
         boolean hasRemovedLogs = chains.entrySet().stream()
                 .anyMatch(each -> !each.getValue().entries().isEmpty() && !live.containsKey(each.getKey()));
-        if (force || damaged || hasRemovedLogs || entries.loadedEntries().size() > 2 * kept.size() + 64) {
+        if (force || damaged() || hasRemovedLogs || entries.loadedEntries().size() > 2 * kept.size() + 64) {
             entries.rewrite(kept);
         }
         chains.clear(); // each log now has its own chain
@@ -112,11 +102,7 @@ final class EpochFile implements AutoCloseable {
     }
 
     private static ByteBuffer entry(int kind, LogId id, int epoch, long offset) {
-        return ByteBuffer.allocate(PAYLOAD_BYTES)
-                .putInt(kind)
-                .putLong(id.topicId().getMostSignificantBits())
-                .putLong(id.topicId().getLeastSignificantBits())
-                .putInt(id.partition())
+        return id.writeTo(ByteBuffer.allocate(PAYLOAD_BYTES).putInt(kind))
                 .putInt(epoch)
                 .putLong(offset)
                 .flip();

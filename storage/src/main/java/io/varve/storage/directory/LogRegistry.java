@@ -140,12 +140,17 @@ final class LogRegistry implements Checkpoints.Source {
         return new LogException(Kind.CLOSED, "log " + id + " is being removed, and its files still exist");
     }
 
-    PartitionLog startAfresh(LogId id) throws LogException {
+    private SegmentedLog existing(LogId id) throws LogException {
         directory.requireOpen();
-        SegmentedLog damaged = logs.get(id);
-        if (damaged == null) {
+        SegmentedLog log = logs.get(id);
+        if (log == null) {
             throw new LogException(Kind.CLOSED, "log " + id + " does not exist in this directory");
         }
+        return log;
+    }
+
+    PartitionLog startAfresh(LogId id) throws LogException {
+        SegmentedLog damaged = existing(id);
         try {
             directory.await(damaged.abandon());
             directory.journal().truncate(id, 0);
@@ -164,11 +169,7 @@ final class LogRegistry implements Checkpoints.Source {
     }
 
     PartitionLog resume(LogId id) throws LogException {
-        directory.requireOpen();
-        SegmentedLog damaged = logs.get(id);
-        if (damaged == null) {
-            throw new LogException(Kind.CLOSED, "log " + id + " does not exist in this directory");
-        }
+        SegmentedLog damaged = existing(id);
         try {
             directory.await(damaged.abandon());
             directory.journal().truncate(id, 0);

@@ -23,6 +23,7 @@ import io.varve.storage.segment.SegmentedLog;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -227,13 +228,23 @@ public final class OpenDirectory implements DataDirectory, LogHome {
     public List<String> scrub() throws LogException {
         requireOpen();
         try {
-            return new DirectoryScrub(files, path, identity).run(catalogue, epochs, () -> {
-                boolean intact = checkpoints.isIntact();
-                checkpoint();
-                return intact;
-            });
+            List<String> damaged = new ArrayList<>();
+            noteScrubbed("catalogue", catalogue.scrub(), damaged);
+            noteScrubbed("epochs", epochs.scrub(), damaged);
+            noteScrubbed(MetaFile.NAME, MetaFile.scrub(files, path, identity), damaged);
+            boolean hasCheckpoints = checkpoints.isIntact();
+            checkpoint();
+            noteScrubbed("checkpoints", hasCheckpoints, damaged);
+            return damaged;
         } catch (IOException e) {
             throw failed("checking its shared files", e);
+        }
+    }
+
+    private void noteScrubbed(String name, boolean wasIntact, List<String> damaged) {
+        if (!wasIntact) {
+            LOG.warn("{} was damaged and has been rewritten", path.resolve(name));
+            damaged.add(name);
         }
     }
 

@@ -31,9 +31,8 @@ import org.slf4j.LoggerFactory;
 final class TimersFile {
     private static final Logger LOG = LoggerFactory.getLogger(TimersFile.class);
     private static final long MAGIC = 0x5652_5654_494d_5231L; // VRVTIMR1
-    static final int ID_BYTES = 2 * Long.BYTES + Integer.BYTES;
-    private static final int SCRUB_BYTES = ID_BYTES + 2 * Long.BYTES;
-    private static final int LOG_BYTES = ID_BYTES + 3 * Long.BYTES;
+    private static final int SCRUB_BYTES = LogId.BYTES + 2 * Long.BYTES;
+    private static final int LOG_BYTES = LogId.BYTES + 3 * Long.BYTES;
 
     private final FileStore files;
     private final Path path;
@@ -71,7 +70,7 @@ final class TimersFile {
         int partition = in.getInt();
         scrub = new ScrubPosition(sinceMillis, partition < 0 ? null : new LogId(topicId, partition), in.getLong());
         while (in.remaining() >= LOG_BYTES) {
-            SegmentedLog log = logs.get(new LogId(new UUID(in.getLong(), in.getLong()), in.getInt()));
+            SegmentedLog log = logs.get(LogId.read(in));
             LogTimers timers = new LogTimers(in.getLong(), in.getLong(), in.getLong());
             if (log != null) {
                 log.resumeTimers(timers);
@@ -94,19 +93,13 @@ final class TimersFile {
         if (scrubbed == null) {
             out.putLong(0).putLong(0).putInt(-1);
         } else {
-            putId(out, scrubbed);
+            scrubbed.writeTo(out);
         }
         out.putLong(scrub.offset());
-        logs.forEach((id, timers) -> putId(out, id)
+        logs.forEach((id, timers) -> id.writeTo(out)
                 .putLong(timers.activeBaseOffset())
                 .putLong(timers.activeSeenMillis())
                 .putLong(timers.markersDueMillis()));
         return out.flip();
-    }
-
-    static ByteBuffer putId(ByteBuffer out, LogId id) {
-        return out.putLong(id.topicId().getMostSignificantBits())
-                .putLong(id.topicId().getLeastSignificantBits())
-                .putInt(id.partition());
     }
 }

@@ -155,12 +155,8 @@ public final class BoundedFiles implements FileStore {
         change(List.of(path), () -> files.delete(path));
     }
 
-    private interface Change {
-        void run() throws IOException;
-    }
-
     /** An open file must outlive its name. The files at and below these paths could not be reopened, so they keep their descriptors. */
-    private void change(List<Path> paths, Change change) throws IOException {
+    private void change(List<Path> paths, IoAction change) throws IOException {
         List<ReopeningFile> affected = new ArrayList<>();
         synchronized (this) {
             changing.addAll(paths);

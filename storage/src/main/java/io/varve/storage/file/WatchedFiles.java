@@ -11,10 +11,6 @@ import java.util.List;
 /** Forwards to a file system, and lets a subclass observe the calls that change it. <i>Thread-safe.</i> */
 public abstract class WatchedFiles implements FileStore {
 
-    private interface Change {
-        void run() throws IOException;
-    }
-
     private final FileStore files;
 
     protected WatchedFiles(FileStore files) {
@@ -28,7 +24,7 @@ public abstract class WatchedFiles implements FileStore {
         watch(file::force);
     }
 
-    private void watch(Change change) throws IOException {
+    private void watch(IoAction change) throws IOException {
         try {
             change.run();
         } catch (IOException e) {

@@ -61,9 +61,7 @@ final class GroupFormat {
         header.putInt(GROUP_MAGIC).putInt(0).putLong(sequence).putLong(previous).putLong(floor);
         header.putInt(entries.size()).putInt(0);
         for (Entry entry : entries) {
-            UUID topic = entry.log().topicId();
-            header.putLong(topic.getMostSignificantBits()).putLong(topic.getLeastSignificantBits());
-            header.putInt(entry.log().partition()).putInt(entry.sizeBytes()).putLong(entry.offset());
+            entry.log().writeTo(header).putInt(entry.sizeBytes()).putLong(entry.offset());
             header.putInt(entry.crc()).putInt(0);
         }
         return header.putInt(CRC_AT, crc(directoryId, header)).flip();
@@ -71,14 +69,8 @@ final class GroupFormat {
 
     /** Returns the entry at {@code index} of a complete header. */
     static Entry entry(ByteBuffer header, int index) {
-        int at = ENTRIES_AT + index * ENTRY_BYTES;
-        UUID topic = new UUID(header.getLong(at), header.getLong(at + Long.BYTES));
-        at += 2 * Long.BYTES;
-        return new Entry(
-                new LogId(topic, header.getInt(at)),
-                header.getInt(at + Integer.BYTES),
-                header.getLong(at + 2 * Integer.BYTES),
-                header.getInt(at + 2 * Integer.BYTES + Long.BYTES));
+        ByteBuffer in = header.slice(ENTRIES_AT + index * ENTRY_BYTES, ENTRY_BYTES);
+        return new Entry(LogId.read(in), in.getInt(), in.getLong(), in.getInt());
     }
 
     static int crc(UUID directoryId, ByteBuffer header) {
