@@ -25,7 +25,7 @@ import io.varve.node.inspection.InspectionServices;
 import io.varve.node.metrics.QuotaMetrics;
 import io.varve.node.upkeep.DiskWatch;
 import io.varve.proto.Release;
-import io.varve.schemas.rest.SchemaOperations;
+import io.varve.schemas.registry.SchemaRegistry;
 import io.varve.transport.DirectMemory;
 import java.util.List;
 import java.util.Objects;
@@ -157,7 +157,7 @@ final class ServicesStep implements NodeStep {
         return Objects.requireNonNull(set);
     }
 
-    SchemaOperations schemas() {
+    SchemaRegistry schemas() {
         return features.schemas.operations();
     }
 

@@ -13,13 +13,12 @@ import io.varve.proto.v1.AlterSchemaConfigResponse;
 import io.varve.proto.v1.DeleteSchemasResponse;
 import io.varve.proto.v1.RegisterSchemaResponse;
 import io.varve.proto.v1.SchemaServiceGrpc;
-import io.varve.schemas.Changes;
-import io.varve.schemas.RegistryHealth;
-import io.varve.schemas.SchemaRegistry;
-import io.varve.schemas.TopicChoice;
 import io.varve.schemas.log.BrokerLog;
 import io.varve.schemas.log.RegistryMemory;
-import io.varve.schemas.rest.SchemaOperations;
+import io.varve.schemas.registry.Changes;
+import io.varve.schemas.registry.RegistryHealth;
+import io.varve.schemas.registry.SchemaRegistry;
+import io.varve.schemas.registry.TopicChoice;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -99,7 +98,7 @@ public final class SchemasFeature implements Feature {
         });
     }
 
-    private ServiceBinder publicService(SchemaOperations schemas) {
+    private ServiceBinder publicService(SchemaRegistry schemas) {
         return new ServiceBinder(SchemaServiceGrpc.getServiceDescriptor(), node.calls())
                 .async(SchemaServiceGrpc.getListSubjectsMethod(), schemas::listSubjects)
                 .async(SchemaServiceGrpc.getDescribeSubjectMethod(), schemas::describeSubject)
@@ -120,7 +119,7 @@ public final class SchemasFeature implements Feature {
                 .async(SchemaServiceGrpc.getSetSchemaTopicMethod(), schemas::setSchemaTopic);
     }
 
-    public SchemaOperations operations() {
+    public SchemaRegistry operations() {
         return Objects.requireNonNull(registry);
     }
 

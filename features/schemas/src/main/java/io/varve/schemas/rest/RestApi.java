@@ -27,6 +27,7 @@ import io.varve.proto.v1.SchemaVersion;
 import io.varve.proto.v1.SubjectListing;
 import io.varve.schemas.core.SchemaError;
 import io.varve.schemas.core.SchemaJson;
+import io.varve.schemas.registry.SchemaRegistry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -50,10 +51,10 @@ final class RestApi {
         }
     }
 
-    private final SchemaOperations registry;
+    private final SchemaRegistry registry;
     private final List<Route> routes = new ArrayList<>();
 
-    RestApi(SchemaOperations registry) {
+    RestApi(SchemaRegistry registry) {
         this.registry = registry;
         add("GET /", call -> CompletableFuture.completedFuture(SchemaJson.object()));
         add("GET /contexts", call -> CompletableFuture.completedFuture(List.of(".")));

@@ -13,6 +13,7 @@ import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.record.Sizes;
 import io.varve.schemas.format.SchemaLimits;
+import io.varve.schemas.registry.SchemaRegistry;
 import io.varve.transport.EventLoops;
 import io.varve.transport.ListenerSocket;
 import io.varve.transport.http.AllowedHosts;
@@ -49,7 +50,7 @@ public final class RestListener implements ClientListener {
             AllowedHosts hosts,
             EventLoops loops,
             Authentication authentication,
-            SchemaOperations registry,
+            SchemaRegistry registry,
             Executor calls,
             CallObserver observer)
             throws IOException {

@@ -2,8 +2,8 @@
 package io.varve.schemas.rest;
 
 import static io.varve.proto.v1.Resource.RESOURCE_SUBJECT;
-import static io.varve.schemas.TestRegistry.avro;
-import static io.varve.schemas.TestRegistry.body;
+import static io.varve.schemas.registry.TestRegistry.avro;
+import static io.varve.schemas.registry.TestRegistry.body;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -17,8 +17,8 @@ import io.varve.metadata.progress.ProgressView.Contact;
 import io.varve.proto.v1.GetSchemaRequest;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.Refusal;
-import io.varve.schemas.TestRegistry;
 import io.varve.schemas.log.BrokerLog;
+import io.varve.schemas.registry.TestRegistry;
 import io.varve.transport.http.AllowedHosts;
 import java.io.IOException;
 import java.net.InetAddress;

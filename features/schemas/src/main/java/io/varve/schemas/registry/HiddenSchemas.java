@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.schemas;
+package io.varve.schemas.registry;
 
 import static io.varve.proto.v1.Operation.OPERATION_READ;
 import static io.varve.proto.v1.Resource.RESOURCE_SUBJECT;

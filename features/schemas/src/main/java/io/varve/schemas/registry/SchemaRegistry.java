@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.schemas;
+package io.varve.schemas.registry;
 
 import static io.varve.proto.v1.Operation.OPERATION_ALTER_CONFIGS;
 import static io.varve.proto.v1.Operation.OPERATION_DESCRIBE;
@@ -59,15 +59,18 @@ import io.varve.schemas.log.LogTail;
 import io.varve.schemas.log.LogTail.Copy;
 import io.varve.schemas.log.RegistryLog;
 import io.varve.schemas.log.RegistryMemory;
-import io.varve.schemas.rest.SchemaOperations;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
-/** The schema registry of one node. It authorizes each request, and starts no thread before the first. <i>Thread-safe.</i> */
-public final class SchemaRegistry implements SchemaOperations, SchemaIds, AutoCloseable {
+/**
+ * The schema registry of one node, with the methods of {@code schema.proto}, which says what each one does. They check the caller's permissions,
+ * audit changes, and never block, so an event loop may call them. A refusal is a {@link BrokerException}, thrown or in the future. No thread starts
+ * before the first request. <i>Thread-safe.</i>
+ */
+public final class SchemaRegistry implements SchemaIds, AutoCloseable {
     /** A larger response is not built on the calling event loop, which would hold one for each of its ready connections. */
     private static final int INLINE_BYTES = 16 << 10;
 
@@ -109,58 +112,48 @@ public final class SchemaRegistry implements SchemaOperations, SchemaIds, AutoCl
         return changes;
     }
 
-    @Override
     public CompletableFuture<ListSubjectsResponse> listSubjects(Caller caller, ListSubjectsRequest request) {
         return query(caller, OPERATION_DESCRIBE, request, Queries::listSubjects);
     }
 
-    @Override
     public CompletableFuture<ListSchemasResponse> listSchemas(Caller caller, ListSchemasRequest request) {
         return query(caller, OPERATION_READ, request, Queries::listSchemas);
     }
 
-    @Override
     public CompletableFuture<DescribeSubjectResponse> describeSubject(Caller caller, DescribeSubjectRequest request) {
         return ofSubject(caller, request, Queries::describeSubject);
     }
 
-    @Override
     public CompletableFuture<GetSchemaVersionResponse> getSchemaVersion(
             Caller caller, GetSchemaVersionRequest request) {
         return ofSubject(caller, request, Queries::getVersion);
     }
 
-    @Override
     public CompletableFuture<ListReferencingSchemasResponse> listReferencingSchemas(
             Caller caller, ListReferencingSchemasRequest request) {
         return ofSubject(caller, request, Queries::listReferencing);
     }
 
-    @Override
     public CompletableFuture<LookupSchemaResponse> lookupSchema(Caller caller, LookupSchemaRequest request) {
         authorizeReferences(caller, request.getSchema());
         return ofSubject(caller, request, Queries::lookup);
     }
 
-    @Override
     public CompletableFuture<CheckSchemaResponse> checkSchema(Caller caller, CheckSchemaRequest request) {
         authorizeReferences(caller, request.getSchema());
         caller.authorize(request);
         return onlyCurrent(caller, request, queries -> queries.check(request));
     }
 
-    @Override
     public CompletableFuture<DiffSchemaVersionsResponse> diffSchemaVersions(
             Caller caller, DiffSchemaVersionsRequest request) {
         return ofSubject(caller, request, Queries::diff);
     }
 
-    @Override
     public CompletableFuture<EncodeValuesResponse> encodeValues(Caller caller, EncodeValuesRequest request) {
         return ofSubject(caller, request, (queries, same) -> values(queries).encode(request));
     }
 
-    @Override
     public CompletableFuture<DescribeSchemaConfigResponse> describeSchemaConfig(
             Caller caller, DescribeSchemaConfigRequest request) {
         authorizeScope(caller, OPERATION_DESCRIBE, request.getSubject());
@@ -173,7 +166,6 @@ public final class SchemaRegistry implements SchemaOperations, SchemaIds, AutoCl
                         .build());
     }
 
-    @Override
     public CompletableFuture<GetSchemaResponse> getSchema(Caller caller, GetSchemaRequest request) {
         Queries known = queries(caller, OPERATION_READ, tail.copy());
         Version hit = request.getIncludeVersions()
@@ -197,7 +189,6 @@ public final class SchemaRegistry implements SchemaOperations, SchemaIds, AutoCl
         });
     }
 
-    @Override
     public CompletableFuture<DecodeValuesResponse> decodeValues(Caller caller, DecodeValuesRequest request) {
         Queries known = queries(caller, OPERATION_READ, tail.copy());
         if (request.getValuesList().stream()
@@ -227,14 +218,12 @@ public final class SchemaRegistry implements SchemaOperations, SchemaIds, AutoCl
                 : miss;
     }
 
-    @Override
     public CompletableFuture<RegisterSchemaResponse> registerSchema(Caller caller, RegisterSchemaRequest request) {
         caller.authorize(request);
         authorizeReferences(caller, request.getSchema());
         return changes.submit(caller, request, RegisterSchemaResponse.class);
     }
 
-    @Override
     public CompletableFuture<DeleteSchemasResponse> deleteSchemas(Caller caller, DeleteSchemasRequest request) {
         caller.authorize(request);
         // A hit by id passes no barrier, so this node would still serve what it has just deleted.
@@ -242,7 +231,6 @@ public final class SchemaRegistry implements SchemaOperations, SchemaIds, AutoCl
                 .thenCompose(response -> tail.barrier().handle((copy, failure) -> response));
     }
 
-    @Override
     public CompletableFuture<AlterSchemaConfigResponse> alterSchemaConfig(
             Caller caller, AlterSchemaConfigRequest request) {
         authorizeScope(caller, OPERATION_ALTER_CONFIGS, request.getSubject());
@@ -253,7 +241,6 @@ public final class SchemaRegistry implements SchemaOperations, SchemaIds, AutoCl
         return changes.submit(caller, request, AlterSchemaConfigResponse.class);
     }
 
-    @Override
     public CompletableFuture<DescribeSchemaRegistryResponse> describeSchemaRegistry(
             Caller caller, DescribeSchemaRegistryRequest request) {
         caller.authorize(request);
@@ -267,7 +254,6 @@ public final class SchemaRegistry implements SchemaOperations, SchemaIds, AutoCl
                                 .build()));
     }
 
-    @Override
     public CompletableFuture<SetSchemaTopicResponse> setSchemaTopic(Caller caller, SetSchemaTopicRequest request) {
         caller.authorize(request);
         return changes.setTopic(caller, request)

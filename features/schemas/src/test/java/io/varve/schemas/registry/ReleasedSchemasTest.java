@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.schemas;
+package io.varve.schemas.registry;
 
-import static io.varve.schemas.TestRegistry.avro;
+import static io.varve.schemas.registry.TestRegistry.avro;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.metadata.NewTopicSpec;

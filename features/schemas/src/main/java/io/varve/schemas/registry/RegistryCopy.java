@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.schemas;
+package io.varve.schemas.registry;
 
 import com.google.protobuf.ByteString;
 import io.varve.broker.error.BrokerException;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.schemas;
+package io.varve.schemas.registry;
 
 import io.varve.broker.error.BrokerException;
 import io.varve.metadata.image.MetadataImage;

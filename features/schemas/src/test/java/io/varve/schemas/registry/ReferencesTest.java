@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.schemas;
+package io.varve.schemas.registry;
 
-import static io.varve.schemas.TestRegistry.body;
+import static io.varve.schemas.registry.TestRegistry.body;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
