@@ -218,7 +218,7 @@ final class CorePort implements QueuePort {
     }
 
     @Override
-    public void closed(@Nullable Error cause) {
+    public void closed() {
         closeHead();
         shortReads.forEach(CoreReader::close);
         reads.close();

@@ -168,16 +168,6 @@ public final class MqttRecords {
                 : null;
     }
 
-    /** Returns the text of the first header with this name, or null if there is none or its value is not valid. */
-    public static @Nullable String header(LogRecord record, String name) {
-        for (RecordHeader header : record.headers()) {
-            if (header.key().equals(name)) {
-                return text(header.value());
-            }
-        }
-        return null;
-    }
-
     private static @Nullable String text(@Nullable ByteBuffer bytes) {
         return bytes == null ? null : text(bytes, bytes.position(), bytes.remaining());
     }

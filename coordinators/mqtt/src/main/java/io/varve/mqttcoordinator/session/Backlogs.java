@@ -14,6 +14,7 @@ import io.varve.proto.v1.MqttSubscription;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -30,7 +31,7 @@ final class Backlogs {
     private static final int READS_MAX = 16;
 
     private final Shard shard;
-    private final Set<Session> waiting = new LinkedHashSet<>();
+    private final SequencedSet<Session> waiting = new LinkedHashSet<>();
     private int reads;
 
     Backlogs(Shard shard) {
@@ -292,11 +293,6 @@ final class Backlogs {
     /** Returns a session that has waited for its turn to read, if it can now. */
     @Nullable
     Session nextWaiting() {
-        if (reads >= READS_MAX || waiting.isEmpty()) {
-            return null;
-        }
-        Session next = waiting.iterator().next();
-        waiting.remove(next);
-        return next;
+        return reads >= READS_MAX || waiting.isEmpty() ? null : waiting.removeFirst();
     }
 }

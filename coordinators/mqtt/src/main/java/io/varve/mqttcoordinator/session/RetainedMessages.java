@@ -25,6 +25,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +41,7 @@ final class RetainedMessages {
 
     /** The reads from one shard. Each shard has its own, so that an unavailable one delays no others. */
     private static final class Reads {
-        final Set<Session> waiting = new LinkedHashSet<>();
+        final SequencedSet<Session> waiting = new LinkedHashSet<>();
         int open;
     }
 
@@ -295,8 +296,7 @@ final class RetainedMessages {
 
     private void askForWaiting(Reads reads) {
         while (reads.open < READS_MAX && !reads.waiting.isEmpty()) {
-            Session next = reads.waiting.iterator().next();
-            reads.waiting.remove(next);
+            Session next = reads.waiting.removeFirst();
             if (next.attachment != null && !next.retained.isEmpty()) {
                 ask(next.attachment);
             } else {

@@ -19,15 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The wills that are due. Each has a record of its own, which outlives its session, and is appended exactly once (M8). */
 final class Wills {
-    private static final class Will {
-        final MqttMessage message;
-        final Intent intent;
-
-        Will(MqttMessage message, Intent intent) {
-            this.message = message;
-            this.intent = intent;
-        }
-    }
+    private record Will(MqttMessage message, Intent intent) {}
 
     /** The number of a client's due wills, which may go to different partitions, and the task that waits for all of them. */
     private static final class OfClient {

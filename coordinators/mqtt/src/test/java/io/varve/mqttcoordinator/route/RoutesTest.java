@@ -83,7 +83,7 @@ class RoutesTest {
 
         assertThat(MqttRecords.messageOf(stored, nameOf(stored, 0, List.of(DEFAULT))))
                 .isEqualTo(message);
-        assertThat(MqttRecords.header(stored, MqttRecords.ID)).isEqualTo("id-1");
+        assertThat(stored.headers()).contains(RecordHeader.of(MqttRecords.ID, "id-1"));
     }
 
     @Test

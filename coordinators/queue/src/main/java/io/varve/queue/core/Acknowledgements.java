@@ -12,25 +12,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Checks acknowledgements against the locks, and applies them (Q6, Q8). */
-final class Acknowledgements {
+record Acknowledgements(CoreContext context, RunTable table, Transitions transitions, Dispatcher dispatcher) {
     /**
      * What decides whether an acknowledgement is valid.
      *
      * @param opened the head as this core found it, with the oldest epoch whose receipts are valid
      */
     record Bounds(QueueHead opened, long logStartOffset, long endOffset) {}
-
-    private final CoreContext context;
-    private final RunTable table;
-    private final Transitions transitions;
-    private final Dispatcher dispatcher;
-
-    Acknowledgements(CoreContext context, RunTable table, Transitions transitions, Dispatcher dispatcher) {
-        this.context = context;
-        this.table = table;
-        this.transitions = transitions;
-        this.dispatcher = dispatcher;
-    }
 
     /** Applies what is valid, and returns the errors of the rest by index. */
     Map<Integer, Error> apply(AckRequest request, Bounds bounds) {

@@ -10,6 +10,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SequencedSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +29,7 @@ final class Dispatcher {
     private final Transitions transitions;
     private final BatchCache cache;
     private final Set<Worker> workers = new HashSet<>();
-    private final Set<Worker> waiting = new LinkedHashSet<>();
+    private final SequencedSet<Worker> waiting = new LinkedHashSet<>();
     private final Map<Long, Reservation> reservations = new LinkedHashMap<>(); // by acquisition; they wait for a write
     private final Map<Worker, Run> latestAbandoned = new HashMap<>();
     private long acquisitions;
@@ -125,8 +126,7 @@ final class Dispatcher {
         long bytes = 0;
         List<Worker> unserved = new ArrayList<>(0);
         while (hasWaiting() && room() > 0 && nextCached(0) >= 0) {
-            Worker worker = waiting.iterator().next();
-            waiting.remove(worker);
+            Worker worker = waiting.removeFirst();
             Grant grant = acquire(worker, stateEpoch);
             if (grant == null) {
                 unserved.add(worker);
@@ -170,11 +170,10 @@ final class Dispatcher {
 
     boolean hasWaiting() {
         while (!waiting.isEmpty()) {
-            Worker first = waiting.iterator().next();
-            if (first.demand().records() > 0) {
+            if (waiting.getFirst().demand().records() > 0) {
                 return true;
             }
-            waiting.remove(first);
+            waiting.removeFirst();
         }
         return false;
     }

@@ -152,7 +152,6 @@ public final class QueueCore {
         } else if (context.steadyMillis - idleSinceMillis >= IDLE_MILLIS) {
             close(ErrorReasons.error(
                     ErrorReason.ERROR_REASON_FENCED_STATE_EPOCH, context.name + ": the state was closed while idle"));
-            context.port.closed(null);
         }
     }
 
@@ -221,7 +220,7 @@ public final class QueueCore {
         if (phase == Phase.OPEN) {
             confirmations.applyAll();
         } else if (phase == Phase.CLOSED) {
-            confirmations.failAll(Objects.requireNonNull(error));
+            confirmations.failAll(whyClosed());
         }
     }
 
@@ -238,6 +237,11 @@ public final class QueueCore {
         return phase == Phase.CLOSED;
     }
 
+    /** Returns why the core is closed. It closes itself when it is idle or fenced, or cannot open its state. */
+    public Error whyClosed() {
+        return Objects.requireNonNull(error);
+    }
+
     /** Drops all state without a write, and fails the calls in progress. Idempotent. */
     public void close(Error why) {
         if (phase != Phase.CLOSED) {
@@ -249,11 +253,6 @@ public final class QueueCore {
             dispatcher.close();
             confirmations.failAll(why);
         }
-    }
-
-    private void discard(Error why) { // Q4
-        close(why);
-        context.port.closed(why);
     }
 
     public QueueStatus status() {
@@ -330,7 +329,7 @@ public final class QueueCore {
             return;
         }
         if (!failure.getRetriable() || failure.getReason() == ErrorReason.ERROR_REASON_FENCED_LEADER_EPOCH) {
-            discard(failure);
+            close(failure);
         } else {
             phase = Phase.UNOPENED;
             error = failure;
@@ -356,7 +355,7 @@ public final class QueueCore {
 
     public void onWriteFailed(Error failure) {
         if (phase == Phase.OPEN && failure.getReason() == ErrorReason.ERROR_REASON_FENCED_STATE_EPOCH) {
-            discard(failure);
+            close(failure); // Q4
         } else if (phase == Phase.OPEN) {
             writer.onWriteFailed(failure);
         }
@@ -384,7 +383,7 @@ public final class QueueCore {
             return;
         }
         if (phase == Phase.OPEN) { // A leader's log is never truncated, so this node has been a follower meanwhile.
-            discard(ErrorReasons.error(
+            close(ErrorReasons.error(
                     ErrorReason.ERROR_REASON_FENCED_STATE_EPOCH,
                     context.name + ": the log was truncated to offset " + endOffset));
             return;

@@ -4,7 +4,6 @@ package io.varve.queue.core;
 import io.varve.proto.coordinator.v1.DeadLetterBatch;
 import io.varve.proto.coordinator.v1.QueueHead;
 import io.varve.proto.coordinator.v1.QueuePage;
-import io.varve.proto.v1.Error;
 import java.util.List;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
@@ -66,10 +65,6 @@ public interface QueuePort {
      */
     void copy(DeadLetterBatch batch, List<DeadRecord> records);
 
-    /**
-     * The core has closed itself. It has closed the head reader, cancelled its reservations and answered all acknowledgements.
-     *
-     * @param cause null if it was idle; otherwise it was fenced or could not open, and its workers need a new core
-     */
-    void closed(@Nullable Error cause);
+    /** Called once by the core's owner, when the core has closed the head reader and cancelled its reservations. */
+    void closed();
 }

@@ -10,29 +10,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Makes done records available again, without failures (Q13). */
-final class Redrives {
-    private final CoreContext context;
-    private final RunTable table;
-    private final StateWriter writer;
-    private final HeadReader head;
-    private final LogStartTracker retention;
-    private final DeadLetters deadLetters;
-
-    Redrives(
-            CoreContext context,
-            RunTable table,
-            StateWriter writer,
-            HeadReader head,
-            LogStartTracker retention,
-            DeadLetters deadLetters) {
-        this.context = context;
-        this.table = table;
-        this.writer = writer;
-        this.head = head;
-        this.retention = retention;
-        this.deadLetters = deadLetters;
-    }
-
+record Redrives(
+        CoreContext context,
+        RunTable table,
+        StateWriter writer,
+        HeadReader head,
+        LogStartTracker retention,
+        DeadLetters deadLetters) {
     /** See {@link QueueCore#redrive}. */
     Confirmations.Call call(List<Long> offsets, Reply<List<Long>> reply) {
         return new Confirmations.Call() {

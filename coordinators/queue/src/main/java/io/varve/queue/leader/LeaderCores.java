@@ -16,13 +16,12 @@ import io.varve.queue.core.QueueStatus;
 import io.varve.queue.leader.LeaderHost.Leadership;
 import io.varve.record.Sizes;
 import java.util.Comparator;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
-import java.util.Set;
+import java.util.SequencedSet;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -52,10 +51,10 @@ public final class LeaderCores {
     final PendingBudget budget;
     private final Limits limits;
     private final Map<QueuePartition, OpenCore> cores = new LinkedHashMap<>();
-    private final Set<OpenCore> touched = new LinkedHashSet<>();
+    private final SequencedSet<OpenCore> touched = new LinkedHashSet<>();
     private final NavigableSet<OpenCore> sleeping = new TreeSet<>(
             Comparator.<OpenCore>comparingLong(core -> core.wakeMillis).thenComparingLong(core -> core.number));
-    private final Set<WorkerSession> changedSessions = new LinkedHashSet<>();
+    private final SequencedSet<WorkerSession> changedSessions = new LinkedHashSet<>();
     private final NavigableSet<PendingFetch> fetches = new TreeSet<>(
             Comparator.<PendingFetch>comparingLong(fetch -> fetch.wakeMillis).thenComparingLong(fetch -> fetch.number));
     private long wakeUpMillis = NEVER;
@@ -89,22 +88,15 @@ public final class LeaderCores {
             }
             while (!touched.isEmpty() || !changedSessions.isEmpty()) {
                 if (touched.isEmpty()) {
-                    takeFirst(changedSessions).endOfTurn();
+                    changedSessions.removeFirst().endOfTurn();
                 } else {
-                    endTurn(takeFirst(touched));
+                    endTurn(touched.removeFirst());
                 }
             }
             budget.refresh();
         } finally { // An exception must not stop the timers.
             scheduleWakeUp(now);
         }
-    }
-
-    private static <T> T takeFirst(Set<T> set) {
-        Iterator<T> all = set.iterator();
-        T first = all.next();
-        all.remove();
-        return first;
     }
 
     private void endTurn(OpenCore core) {
@@ -306,8 +298,7 @@ public final class LeaderCores {
 
     /** Cores end their turn in the order of their last events, which lets a session choose the partition that comes first. */
     void touch(OpenCore core) {
-        touched.remove(core);
-        touched.add(core);
+        touched.addLast(core);
     }
 
     void changed(WorkerSession session) {
@@ -337,8 +328,8 @@ public final class LeaderCores {
                         Map.of()));
     }
 
-    void closedItself(OpenCore core, @Nullable Error cause) {
-        if (cause == null || cause.getReason() == ErrorReason.ERROR_REASON_FENCED_STATE_EPOCH) {
+    void closedItself(OpenCore core, Error cause) {
+        if (cause.getReason() == ErrorReason.ERROR_REASON_FENCED_STATE_EPOCH) {
             replace(core, cause); // Q4
         } else if (cause.getReason() == ErrorReason.ERROR_REASON_FENCED_LEADER_EPOCH) {
             // Another node leads, and this node's metadata does not name it yet.
@@ -356,7 +347,7 @@ public final class LeaderCores {
         remove(core, why).forEach(attachment -> attachment.end(why));
     }
 
-    private void replace(OpenCore core, @Nullable Error why) {
+    private void replace(OpenCore core, Error why) {
         for (Attachment attachment : remove(core, why)) {
             try {
                 attachment.join(open(core.partition()));
@@ -367,7 +358,7 @@ public final class LeaderCores {
     }
 
     /** Closes the core, and returns the attachments that it had. */
-    private List<Attachment> remove(OpenCore core, @Nullable Error why) {
+    private List<Attachment> remove(OpenCore core, Error why) {
         if (core.isClosed()) {
             return List.of();
         }

@@ -8,6 +8,7 @@ import io.varve.queue.core.Ack;
 import io.varve.queue.core.AckRequest;
 import io.varve.queue.core.QueueCore;
 import io.varve.queue.core.QueuePartition;
+import io.varve.queue.core.QueuePort;
 import io.varve.queue.core.Worker;
 import io.varve.queue.leader.LeaderHost.Leadership;
 import java.util.LinkedHashSet;
@@ -29,7 +30,7 @@ public final class OpenCore {
     private final StateMemory.Account account;
     private final Set<AckReply> unanswered = new LinkedHashSet<>();
     private Leadership leadership;
-    private @Nullable WatchedPort port;
+    private @Nullable QueuePort port;
     private @Nullable QueueCore core;
     private boolean isClosed;
 
@@ -42,7 +43,7 @@ public final class OpenCore {
     }
 
     void start() {
-        port = new WatchedPort(table.host.port(this));
+        port = table.host.port(this);
         core = new QueueCore(leadership.name(), leadership.settings(), table.budget, port, table.host.observer(this));
         charge();
     }
@@ -91,16 +92,12 @@ public final class OpenCore {
             table.failed(this, failure);
         }
         if (!isClosed && core().isClosed()) {
-            table.closedItself(this, port().cause());
+            table.closedItself(this, core().whyClosed());
         }
     }
 
     QueueCore core() {
         return Objects.requireNonNull(core);
-    }
-
-    private WatchedPort port() {
-        return Objects.requireNonNull(port);
     }
 
     void configure(Leadership changed) {
@@ -115,16 +112,14 @@ public final class OpenCore {
     }
 
     /** Closes the core and its port, and answers what a broken core has left unanswered. */
-    void close(@Nullable Error why) {
+    void close(Error why) {
         isClosed = true;
         account.close();
-        if (why != null && !core().isClosed()) {
+        if (!core().isClosed()) {
             apply(open -> open.close(why));
         }
-        port().close(why);
-        if (why != null) {
-            List.copyOf(unanswered).forEach(reply -> reply.accept(WorkerSession.refuseAll(reply.count, why)));
-        }
+        Objects.requireNonNull(port).closed();
+        List.copyOf(unanswered).forEach(reply -> reply.accept(WorkerSession.refuseAll(reply.count, why)));
     }
 
     private final class AckReply implements Consumer<Map<Integer, Error>> {

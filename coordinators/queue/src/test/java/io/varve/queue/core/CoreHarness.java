@@ -32,7 +32,6 @@ final class CoreHarness implements QueuePort {
     final SortedMap<Long, QueuePage> pages = new TreeMap<>();
     final List<QueueHead> writes = new ArrayList<>();
     final List<DeadRecord> deadLetters = new ArrayList<>();
-    final List<Error> closings = new ArrayList<>();
     QueueHead head = QueueHead.getDefaultInstance();
     PendingBudget budget = new PendingBudget(1 << 30, StateMemory.unbounded());
     QueueSettings settings;
@@ -401,7 +400,5 @@ final class CoreHarness implements QueuePort {
     }
 
     @Override
-    public void closed(Error cause) {
-        closings.add(cause);
-    }
+    public void closed() {}
 }

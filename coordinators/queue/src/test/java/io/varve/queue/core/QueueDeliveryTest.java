@@ -3,7 +3,6 @@ package io.varve.queue.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -270,7 +269,7 @@ class QueueDeliveryTest extends CoreFixture {
         queue.advance(CoreHarness.LOCK_MILLIS + 9_000);
         assertThat(queue.core.isClosed()).isFalse();
         queue.advance(3_000);
-        assertThat(queue.closings).containsExactly((Error) null);
+        assertThat(queue.core.whyClosed().getMessage()).endsWith("closed while idle");
     }
 
     @Test

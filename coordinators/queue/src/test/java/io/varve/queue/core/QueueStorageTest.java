@@ -56,7 +56,7 @@ class QueueStorageTest extends CoreFixture {
         queue.head = queue.head.toBuilder().setStateEpoch(9).build();
 
         assertThat(reason(worker.ack(0, 0, Ack.Action.ACCEPT))).isEqualTo(ErrorReason.ERROR_REASON_FENCED_STATE_EPOCH);
-        assertThat(queue.closings).hasSize(1);
+        assertThat(queue.core.whyClosed().getReason()).isEqualTo(ErrorReason.ERROR_REASON_FENCED_STATE_EPOCH);
     }
 
     @Test

@@ -287,7 +287,7 @@ final class TestLeader implements LeaderHost {
         }
 
         @Override
-        public void closed(@Nullable Error cause) {
+        public void closed() {
             if (!log.open.remove(this)) {
                 failures.add("a port was closed twice");
             }

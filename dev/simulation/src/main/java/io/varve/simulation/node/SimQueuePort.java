@@ -158,7 +158,7 @@ final class SimQueuePort implements QueuePort {
 
     /** A waiting poll may still hold batches, so the check for leaks comes later. */
     @Override
-    public void closed(@Nullable Error cause) {
+    public void closed() {
         queues.node
                 .loop()
                 .after(
