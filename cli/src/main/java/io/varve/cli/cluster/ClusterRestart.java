@@ -168,9 +168,7 @@ final class ClusterRestart extends ClientCommand {
                     reported = problem;
                 }
                 if (wait.elapsed().compareTo(wait.limit()) > 0) {
-                    throw new CommandFailure(
-                            ExitStatus.UNAVAILABLE,
-                            "REQUEST_TIMED_OUT",
+                    throw CommandFailure.timedOut(
                             "waited " + Units.span(wait.limit().toMillis()) + " for " + what
                                     + (problem.isEmpty() ? "" : "; " + problem),
                             "find the cause with varve why, then run the rolling restart again, which begins at the"

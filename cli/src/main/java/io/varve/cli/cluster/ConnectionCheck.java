@@ -46,9 +46,7 @@ final class ConnectionCheck {
     /** Each node gets a thread, because the resolution of its name has no timeout. */
     private static CompletableFuture<Optional<ClusterProblem>> check(AdvertisedAddress node) {
         CompletableFuture<Optional<String>> failure = new CompletableFuture<>();
-        Thread thread = new Thread(() -> failure.complete(connect(node)), "connection-check");
-        thread.setDaemon(true);
-        thread.start();
+        Thread.ofPlatform().daemon().name("connection-check").start(() -> failure.complete(connect(node)));
         return failure.completeOnTimeout(Optional.of(NO_RESPONSE), TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .thenApply(error -> error.map(text -> problem(node, text)));
     }

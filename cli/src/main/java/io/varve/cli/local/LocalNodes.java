@@ -66,7 +66,7 @@ public final class LocalNodes {
     /** Returns the processes of all running nodes of the local cluster in this directory, if one of them is at this address. */
     public static List<Long> pidsBehind(Path directory, String bootstrap) {
         String last = List.of(bootstrap.split(",", -1)).getLast();
-        int port = HostAndPort.fromString(last.strip()).getPort();
+        int port = HostAndPort.fromString(last.strip()).getPortOrDefault(0);
         List<LocalNode> running = new LocalDirectory(directory)
                 .nodes().stream().filter(LocalNode::isAlive).toList();
         return running.stream().anyMatch(node -> node.portBase() == port)

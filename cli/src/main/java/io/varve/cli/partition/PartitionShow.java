@@ -38,10 +38,7 @@ final class PartitionShow extends ReportCommand {
     @Mixin
     private WatchOptions watch = new WatchOptions();
 
-    @Parameters(
-            paramLabel = "TOPIC[:PARTITION]",
-            converter = PartitionName.Converter.class,
-            description = "A partition, or a topic for all of its partitions.")
+    @Parameters(paramLabel = "TOPIC[:PARTITION]", description = "A partition, or a topic for all of its partitions.")
     private PartitionName name = new PartitionName("", java.util.OptionalInt.empty());
 
     @Override

@@ -88,7 +88,7 @@ public final class GrpcAdmin implements Admin, AdminMessages.Provider {
 
     @Override
     public AdminMqtt mqtt() {
-        return new GrpcMqtt(context);
+        return new GrpcMqtt(messages);
     }
 
     @Override

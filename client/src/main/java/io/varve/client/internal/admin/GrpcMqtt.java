@@ -18,7 +18,6 @@ import io.varve.client.MqttSession;
 import io.varve.client.MqttSessionDescription;
 import io.varve.client.MqttShard;
 import io.varve.client.TopicPartition;
-import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.messages.AdminMessages;
 import io.varve.client.internal.messages.Pages;
 import io.varve.proto.v1.AddMqttRouteRequest;
@@ -26,8 +25,6 @@ import io.varve.proto.v1.DeleteMqttRetainedRequest;
 import io.varve.proto.v1.DeleteMqttSessionsRequest;
 import io.varve.proto.v1.DescribeMqttSessionRequest;
 import io.varve.proto.v1.DescribeMqttSessionResponse;
-import io.varve.proto.v1.DescribeMqttShardsRequest;
-import io.varve.proto.v1.ListMqttRoutesRequest;
 import io.varve.proto.v1.MqttBacklog;
 import io.varve.proto.v1.MqttDeletion;
 import io.varve.proto.v1.MqttDirection;
@@ -48,14 +45,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /** {@link AdminMqtt} over the MQTT service. <i>Thread-safe.</i> */
-final class GrpcMqtt implements AdminMqtt {
-    private final ClientContext context;
-    private final AdminMessages messages;
-
-    GrpcMqtt(ClientContext context) {
-        this.context = context;
-        this.messages = new AdminMessages(context);
-    }
+record GrpcMqtt(AdminMessages messages) implements AdminMqtt {
 
     @Override
     public CompletableFuture<Void> addRoute(String filter, String topic, MqttRoute.Direction direction) {
@@ -78,9 +68,8 @@ final class GrpcMqtt implements AdminMqtt {
 
     @Override
     public CompletableFuture<List<MqttRoute>> listRoutes() {
-        return messages.call(
+        return messages.query(
                 getListMqttRoutesMethod(),
-                ListMqttRoutesRequest.getDefaultInstance(),
                 answer -> answer.getRoutesList().stream().map(GrpcMqtt::route).toList());
     }
 
@@ -92,7 +81,7 @@ final class GrpcMqtt implements AdminMqtt {
 
     @Override
     public CompletableFuture<Listed<MqttSession>> listSessions(String prefix) {
-        return context.toUser(
+        return messages.toUser(
                 Pages.mqttSessions(messages, prefix, Integer.MAX_VALUE),
                 answer -> new Listed<>(
                         answer.getSessionsList().stream().map(GrpcMqtt::session).toList(),
@@ -114,7 +103,7 @@ final class GrpcMqtt implements AdminMqtt {
 
     @Override
     public CompletableFuture<Listed<MqttRetainedMessage>> listRetained(String filter) {
-        return context.toUser(
+        return messages.toUser(
                 Pages.mqttRetained(messages, filter, Integer.MAX_VALUE),
                 answer -> new Listed<>(
                         answer.getMessagesList().stream()
@@ -132,9 +121,8 @@ final class GrpcMqtt implements AdminMqtt {
 
     @Override
     public CompletableFuture<List<MqttShard>> describeShards() {
-        return messages.call(
+        return messages.query(
                 getDescribeMqttShardsMethod(),
-                DescribeMqttShardsRequest.getDefaultInstance(),
                 answer -> answer.getShardsList().stream().map(GrpcMqtt::shard).toList());
     }
 
