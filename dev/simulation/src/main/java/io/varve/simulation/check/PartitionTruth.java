@@ -59,6 +59,9 @@ final class PartitionTruth {
     /** The end of the records that a restore has copied, whose producers were those of another topic (O18). */
     long restoredEnd;
 
+    /** The end of the restored backup. The leader has loaded the records from {@link #restoredEnd} up to here again (O29). */
+    long backupEnd;
+
     /** Whether its replicas really compact it, which only those of an observed log do. */
     boolean isCompacted;
 

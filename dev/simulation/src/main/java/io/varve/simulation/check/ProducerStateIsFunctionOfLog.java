@@ -126,7 +126,9 @@ final class ProducerStateIsFunctionOfLog extends Invariant {
 
     private @Nullable Replay replay(ReplicaMirror replica, long resetOffset) {
         Replay replay = new Replay();
-        for (int i = replica.log.countBelow(replica.partition.restoredEnd); i < replica.log.size(); i++) {
+        // A reset replaces the loaded batches with the backup's, whose producers the restored manifest lacks (O5).
+        long first = Math.max(replica.partition.restoredEnd, Math.min(resetOffset, replica.partition.backupEnd));
+        for (int i = replica.log.countBelow(first); i < replica.log.size(); i++) {
             BatchSeen batch = replica.log.at(i);
             ByteBuffer bytes = evidence.userLogs.isObserved(replica.id())
                     ? evidence.userLogs.bytes(batch.batchId())

@@ -117,8 +117,9 @@ public final class UserLogs extends Invariant {
         partition.replica(node).remotePast = new ReplicaMirror.RemotePast(past, () -> reset(node, partition, past));
     }
 
-    /** A restore has copied the records below this offset (O18). */
-    public void restored(LogId id, long endOffset) {
+    /** A restore has copied the records below {@code endOffset} (O18), and loads the rest of its backup (O29). */
+    public void restored(LogId id, long endOffset, long backupEndOffset) {
+        evidence.partition(id).backupEnd = backupEndOffset;
         evidence.partition(id).restoredEnd = endOffset;
     }
 

@@ -394,7 +394,7 @@ public final class TierChecks implements UserLogs.Observer, UserLogs.Tiers {
             seen.add(new BatchSeen(batch.baseOffset(), batch.endOffset(), History.epochOf(batch), batchId));
         }
         if (log.topic.isRestoring()) {
-            checker.userLogs().restored(id, offset);
+            checker.userLogs().restored(id, offset, backup.endOffset());
         }
         checker.userLogs().resetting(node, id, seen);
         count(log.topic.isRestoring() ? "resets by restores" : "resets after a loss");
