@@ -114,6 +114,10 @@ final class PartitionTruth {
         return ((long) leaderEpoch << 40) + baseOffset;
     }
 
+    static long offsetOf(long key) {
+        return key & ((1L << 40) - 1);
+    }
+
     /** Replaces batches that compaction has thinned or merged by those that were appended at their offsets, which the checks compare. */
     List<BatchSeen> originals(List<BatchSeen> batches) {
         if (!isCompacted) {

@@ -119,8 +119,14 @@ public final class UserLogs extends Invariant {
 
     /** A restore has copied the records below {@code endOffset} (O18), and loads the rest of its backup (O29). */
     public void restored(LogId id, long endOffset, long backupEndOffset) {
-        evidence.partition(id).backupEnd = backupEndOffset;
-        evidence.partition(id).restoredEnd = endOffset;
+        PartitionTruth partition = evidence.partition(id);
+        if (endOffset < partition.restoredEnd) {
+            // By its own clock, this leader loads batches that the previous one left in the store.
+            // The copies have other producer ids, which changes the digests of all later batches too.
+            partition.staged.keySet().removeIf(key -> PartitionTruth.offsetOf(key) >= endOffset);
+        }
+        partition.backupEnd = backupEndOffset;
+        partition.restoredEnd = endOffset;
     }
 
     /** The remote records are committed again, unless another replica was elected meanwhile, which has yet to find them. */
