@@ -24,7 +24,8 @@ public interface CompactionSpace {
     };
 
     /** Space that a pass may write until it closes the reservation, which it does once. */
-    interface Reservation {
+    interface Reservation extends AutoCloseable {
+        @Override
         void close();
     }
 

@@ -147,12 +147,7 @@ final class AccessStep implements NodeStep {
 
     private void checkProvider(OidcProvider started) {
         started.refreshIfDue();
-        String problem = started.problem();
-        if (problem.isEmpty()) {
-            health.clear(PROVIDER);
-        } else {
-            health.warn(PROVIDER, HealthReason.OIDC_PROVIDER_UNAVAILABLE, problem);
-        }
+        health.warnOrClear(PROVIDER, HealthReason.OIDC_PROVIDER_UNAVAILABLE, started.problem());
     }
 
     private SecurityImage image() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import io.varve.metadata.image.Endpoint;
 import io.varve.node.config.HostPort;
 import io.varve.node.config.ListenerConfig;
 import io.varve.node.config.NetworkConfig;
@@ -8,6 +9,7 @@ import io.varve.node.config.NodeConfig;
 import io.varve.node.config.QuorumConfig;
 import io.varve.node.config.VoterAddress;
 import io.varve.node.feature.NodeStep;
+import io.varve.node.peer.PeerListener;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
@@ -88,6 +90,20 @@ final class AddressesStep implements NodeStep {
         return peerAdvertised;
     }
 
+    /** Returns the endpoints at which clients and other nodes reach this node, for its registration. */
+    List<Endpoint> endpoints() {
+        List<Endpoint> endpoints = new ArrayList<>();
+        listeners.stream()
+                .filter(listener -> listener.protocol().isAdvertised())
+                .forEach(listener -> endpoints.add(endpoint(listener.name(), listener.advertised())));
+        endpoints.add(endpoint(PeerListener.ENDPOINT, peerAdvertised));
+        return endpoints;
+    }
+
+    private static Endpoint endpoint(String name, HostPort address) {
+        return new Endpoint(name, address.host(), address.port());
+    }
+
     /** Returns the configured voters, with the chosen ports in this node's entry. */
     QuorumConfig quorum() {
         return new QuorumConfig(config.quorum().voters().stream()
@@ -104,11 +120,6 @@ final class AddressesStep implements NodeStep {
 
     private static HostPort withPort(HostPort address, HostPort bound) {
         return address.port() == 0 ? address.withPort(bound.port()) : address;
-    }
-
-    @Override
-    public void stop() {
-        // This step holds no resources.
     }
 
     private static void warnUnlessResolvable(String setting, HostPort advertised, String audience) {

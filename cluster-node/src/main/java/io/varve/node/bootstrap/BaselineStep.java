@@ -23,8 +23,6 @@ import org.slf4j.LoggerFactory;
 record BaselineStep(CoreSteps base, BooleanSupplier stopWanted, Consumer<String> onWaiting) implements NodeStep {
 
     private static final Logger LOG = LoggerFactory.getLogger(BaselineStep.class);
-    private static final long POLL_MILLIS = 100;
-    private static final long POLLS_PER_WARNING = 50;
 
     @Override
     public String name() {
@@ -47,11 +45,11 @@ record BaselineStep(CoreSteps base, BooleanSupplier stopWanted, Consumer<String>
                         "node %d was stopped before it could raise the feature level".formatted(base.nodeId()),
                         "");
             }
-            if (polls % POLLS_PER_WARNING == 0) {
+            if (polls % StepSequence.POLLS_PER_WARNING == 0) {
                 LOG.warn("node {} cannot serve yet: {}", base.nodeId(), obstacle);
             }
             try {
-                attempt.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
+                attempt.get(StepSequence.POLL_MILLIS, TimeUnit.MILLISECONDS);
             } catch (TimeoutException _) {
                 continue;
             } catch (ExecutionException e) {
@@ -60,7 +58,7 @@ record BaselineStep(CoreSteps base, BooleanSupplier stopWanted, Consumer<String>
                 }
                 obstacle = describe(e);
                 onWaiting.accept(obstacle);
-                Thread.sleep(POLL_MILLIS);
+                Thread.sleep(StepSequence.POLL_MILLIS);
             }
             if (!Baseline.isReached(base.image())) {
                 attempt = base.controller()
@@ -77,7 +75,4 @@ record BaselineStep(CoreSteps base, BooleanSupplier stopWanted, Consumer<String>
                 ? rejection.error().message() + "; " + rejection.error().hint()
                 : String.valueOf(failure.getMessage());
     }
-
-    @Override
-    public void stop() {}
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
+import com.google.common.base.Throwables;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.SlowReplicas;
@@ -88,24 +89,17 @@ public final class ClusterNode implements AutoCloseable {
         var metadata = new MetadataStep(config.identity().id(), peers, quorum, tasks, this::metadataDiverged);
         var controller = new ControllerStep(config, threads, peers, metadata);
         this.registration = new RegistrationStep(
-                config,
-                new AdvertisedAddresses(addresses, peers),
-                data,
-                metadata,
-                controller,
-                tasks,
-                () -> stopWanted,
-                this::fail);
+                config, addresses, data, metadata, controller, tasks, () -> stopWanted, this::fail);
         registration.onOffline(disk::failed);
         registration.reportDiskState(disk::space);
         var access = new AccessStep(config, metadata, controller, certificate, changes, health, tasks);
         this.base = new CoreSteps(config, threads, data, peers, metadata, controller, registration, access);
-        var push = new PushStep(base);
-        var features = new Features(new NodeContext(base, disk, metrics, health), furtherFeatures);
+        var node = new NodeContext(base, disk, metrics, health);
+        var push = new PushStep(node);
+        var features = new Features(node, furtherFeatures);
         this.partitions =
                 new PartitionsStep(base, push, features, changes, () -> stopWanted, this::metadataApplyFailed);
-        var upkeep = new UpkeepStep(base, partitions, disk, health, metrics, features.queues);
-        var scrub = new ScrubStep(base, () -> partitions.partitions().table(), health, metrics);
+        var upkeep = new UpkeepStep(node, partitions, disk, features.queues);
         var logLevel = new LiveLogLevel(config);
         changes.listen(() -> logLevel.follow(base.image()));
         var services = new ServicesStep(partitions, features, changes, disk, loaded.settings());
@@ -117,7 +111,7 @@ public final class ClusterNode implements AutoCloseable {
         sequence.addAll(features.all);
         var latency = new LatencyStep(base, push, tasks, health);
         var progress = new ProgressStep(base, push, latency, health, listeners::progressChanged);
-        sequence.addAll(List.of(partitions, upkeep, scrub, latency, progress));
+        sequence.addAll(List.of(partitions, upkeep, new ScrubStep(node), latency, progress));
         sequence.addAll(List.of(access, services, listeners));
         sequence.add(new ConsoleStep(config, http, services, access, calls));
         this.steps = new StepSequence(sequence, this::starting);
@@ -305,10 +299,7 @@ public final class ClusterNode implements AutoCloseable {
 
     /** Appends the root cause's message, because Ratis wraps the operating system's error in its own exceptions. */
     private static String withRoot(Throwable cause) {
-        Throwable root = cause;
-        while (root.getCause() != null) {
-            root = root.getCause();
-        }
+        Throwable root = Throwables.getRootCause(cause);
         return root == cause ? String.valueOf(cause.getMessage()) : cause.getMessage() + ": " + root.getMessage();
     }
 
@@ -336,9 +327,7 @@ public final class ClusterNode implements AutoCloseable {
     private void fail(StartFailure why) {
         if (failure.compareAndSet(null, why)) {
             health.reportFatal(COMPONENT, why.reason().name(), String.valueOf(why.getMessage()));
-            Thread stopper = new Thread(this::stop, "stop-after-failure");
-            stopper.setDaemon(true);
-            stopper.start();
+            Thread.ofPlatform().name("stop-after-failure").daemon().start(this::stop);
         }
     }
 }

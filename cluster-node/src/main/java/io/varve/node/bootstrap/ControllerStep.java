@@ -52,7 +52,7 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
     private final ThreadsStep threads;
     private final PeerListenerStep peers;
     private final MetadataStep metadata;
-    private @Nullable ExecutorService dials;
+    private final ExecutorService dials = ThreadPools.fixed("dial", DIAL_THREADS);
     private @Nullable ControllerGrpcService service; // guarded by this
     private boolean stopped; // guarded by this
     private @Nullable HealingSupport healing; // guarded by this
@@ -80,7 +80,6 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
 
     @Override
     public void start() {
-        dials = ThreadPools.fixed("dial", DIAL_THREADS);
         Voters newVoters = new Voters(
                 config.identity().id(),
                 this::order,
@@ -112,11 +111,7 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
                 config.identity().id(),
                 UUID.randomUUID(),
                 settings,
-                new NodeDialler(
-                        config.identity().id(),
-                        peers.channels(),
-                        Objects.requireNonNull(dials),
-                        settings.dialTimeout()),
+                new NodeDialler(config.identity().id(), peers.channels(), dials, settings.dialTimeout()),
                 threads.tasks());
         loop.allowForLag(new NetworkLag(threads.network().afterSockets(), System::nanoTime));
         if (healing != null) {
@@ -148,13 +143,8 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
     /** Lets this node's controller heal the cluster. The planner needs the broker, which starts later than the controller. */
     synchronized void supportHealing(Function<PlanTask, CompletableFuture<Plan>> planner, NodeHealth health) {
         Duration steady = config.cluster().membership().sessionTimeout().multipliedBy(STEADY_SESSIONS);
-        HealingSupport support = new HealingSupport(planner, steady, status -> {
-            if (status.isEmpty()) {
-                health.clear(HEALING_COMPONENT);
-            } else {
-                health.warn(HEALING_COMPONENT, HealthReason.HEALING, status);
-            }
-        });
+        HealingSupport support = new HealingSupport(
+                planner, steady, status -> health.warnOrClear(HEALING_COMPONENT, HealthReason.HEALING, status));
         healing = support;
         ControllerLoop own = localLoop;
         if (own != null) {
@@ -211,8 +201,6 @@ final class ControllerStep implements NodeStep, QuorumStep.Listener {
         if (last != null) {
             last.close();
         }
-        if (dials != null) {
-            ThreadPools.stop("dial", dials);
-        }
+        ThreadPools.stop("dial", dials);
     }
 }

@@ -18,7 +18,7 @@ import io.varve.node.feature.state.StateConfig;
 import io.varve.node.health.NodeHealth;
 import io.varve.node.metrics.NodeMetrics;
 import io.varve.node.partition.HostedPartition;
-import io.varve.node.partition.PartitionTable;
+import io.varve.node.partition.NodePartitions;
 import io.varve.node.peer.GrpcPeerCalls;
 import io.varve.node.peer.PeerChannels;
 import io.varve.node.registration.ProducerIdBlocks;
@@ -50,7 +50,7 @@ final class NodeContext implements FeatureContext {
     private final GrpcPeerCalls peers;
     private final LeaderRouter router;
     private final ClusterState state;
-    private volatile @Nullable PartitionTable table; // volatile: set at the start, read by loops
+    private volatile @Nullable NodePartitions partitions; // volatile: set at the start, read by loops
 
     NodeContext(CoreSteps base, AppendGate disk, NodeMetrics metrics, NodeHealth health) {
         this.base = base;
@@ -192,22 +192,29 @@ final class NodeContext implements FeatureContext {
     }
 
     /** Until this is called, the node has no replicas. */
-    void use(PartitionTable replicas) {
-        table = replicas;
+    void use(NodePartitions replicas) {
+        partitions = replicas;
+    }
+
+    /** Returns the metadata index that all replicas have applied, or -1 before there are any. */
+    long appliedIndex() {
+        NodePartitions replicas = partitions;
+        return replicas == null ? -1 : replicas.follower().appliedIndex();
     }
 
     @Override
     public Collection<HostedPartition> replicas() {
-        PartitionTable replicas = table;
-        return replicas == null ? List.of() : replicas.all();
+        NodePartitions replicas = partitions;
+        return replicas == null ? List.of() : replicas.table().all();
     }
 
     @Override
     public @Nullable Partition replica(UUID topicId, int partition) {
-        PartitionTable replicas = table;
+        NodePartitions replicas = partitions;
         return replicas == null
                 ? null
-                : replicas.find(topicId, partition)
+                : replicas.table()
+                        .find(topicId, partition)
                         .map(HostedPartition::partition)
                         .orElse(null);
     }

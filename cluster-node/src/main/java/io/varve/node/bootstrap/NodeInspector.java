@@ -65,7 +65,10 @@ final class NodeInspector implements LocalNodeState {
     private final List<ConfigValue> settings;
     private final DataPlane data;
     private final MemoryWatch memory;
-    private final BlockingRead<DescribeQuorumResponse> raftState;
+
+    /** Each read has a thread of its own, because a queue in front of the call threads must not look like a Raft server that hangs. */
+    private final BlockingRead<DescribeQuorumResponse> raftState = new BlockingRead<>(
+            read -> Thread.ofPlatform().name("raft-state").daemon().start(read), RAFT_TIMEOUT);
 
     NodeInspector(
             NodeContext node,
@@ -77,7 +80,6 @@ final class NodeInspector implements LocalNodeState {
         this.memory = memory;
         this.data = data;
         this.base = node.base;
-        this.raftState = new BlockingRead<>(NodeInspector::runOnNewThread, RAFT_TIMEOUT);
         this.config = base.config();
         this.nodeId = config.identity().id();
         this.partitions = partitions;
@@ -85,13 +87,6 @@ final class NodeInspector implements LocalNodeState {
         this.health = node.health();
         this.metrics = node.metrics();
         this.settings = SettingDescriptions.values(settings);
-    }
-
-    /** A queue in front of the call threads must not look like a Raft server that hangs. */
-    private static void runOnNewThread(Runnable read) {
-        Thread thread = new Thread(read, "raft-state");
-        thread.setDaemon(true);
-        thread.start();
     }
 
     @Override

@@ -5,8 +5,6 @@ import io.varve.broker.coordinator.InternalTopic;
 import io.varve.memory.StateMemory;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.command.CommandBody.ResignLeadership;
-import io.varve.metadata.image.MetadataImage;
-import io.varve.node.bootstrap.StartFailure.Reason;
 import io.varve.node.control.ReplicaGrpcService;
 import io.varve.node.feature.NodeStep;
 import io.varve.node.partition.DamagedReplicas;
@@ -32,8 +30,7 @@ import io.varve.transport.BufferPool;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -45,8 +42,6 @@ import org.slf4j.LoggerFactory;
 final class PartitionsStep implements NodeStep {
 
     private static final Logger LOG = LoggerFactory.getLogger(PartitionsStep.class);
-    private static final long POLL_MILLIS = 100;
-    private static final long POLLS_PER_WARNING = 50;
 
     private final CoreSteps base;
     private final PushStep push;
@@ -59,19 +54,14 @@ final class PartitionsStep implements NodeStep {
     /** Notifies its listeners after the replicas have applied a metadata change. */
     static final class ChangeNotifier {
 
-        // volatile: written by the starting thread, read by the thread that applies metadata
-        private volatile Runnable listener = () -> {};
+        private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
-        void listen(Runnable next) {
-            Runnable before = listener;
-            listener = () -> {
-                before.run();
-                next.run();
-            };
+        void listen(Runnable listener) {
+            listeners.add(listener);
         }
 
         void notifyListeners() {
-            listener.run();
+            listeners.forEach(Runnable::run);
         }
     }
 
@@ -104,7 +94,7 @@ final class PartitionsStep implements NodeStep {
         BrokerSession session = base.registration().session();
         DamagedReplicas damaged = new DamagedReplicas(
                 () -> base.registration().broker(), base.controller().controller()::report);
-        Resignations resignations = new Resignations(base.threads().timer(), new ToController(), damaged::found);
+        Resignations resignations = new Resignations(base.threads().timer(), this::resign, damaged::found);
         List<InternalTopic> coordinators = features.observeTopics();
         PartitionRuntime runtime = new PartitionRuntime(
                 base.threads().loops(),
@@ -132,8 +122,7 @@ final class PartitionsStep implements NodeStep {
                 },
                 onFatal);
         partitions = replicas;
-        features.node.use(replicas.table());
-        push.routeTo(replicas);
+        features.node.use(replicas);
         base.registration().onIsolated(isolated -> {
             base.threads().loops().isolated(isolated);
             features.onIsolated(isolated);
@@ -166,16 +155,12 @@ final class PartitionsStep implements NodeStep {
         int nodeId = base.nodeId();
         StateMemory pool = base.threads().stateMemory();
         PartitionMemory memory = new PartitionMemory(nodeId, pool);
-        Runnable update = () -> memory.update(image(), partitions().table());
+        Runnable update = () -> memory.update(base.image(), partitions().table());
         update.run();
         StoredStateCheck.require(nodeId, pool.storedBytes());
         var unused = base.threads().timer().every("charging partitions", PartitionMemory.INTERVAL, update::run);
         session.reportPartitionLimit(
                 memory::limitBytes, bytes -> base.threads().timer().execute(() -> memory.refused(bytes)));
-    }
-
-    MetadataImage image() {
-        return base.image();
     }
 
     NodePartitions partitions() {
@@ -190,25 +175,13 @@ final class PartitionsStep implements NodeStep {
         }
     }
 
-    /** Waits without a timeout, because the quorum may need this node's vote to make progress. */
     private void awaitQuorum(CompletableFuture<Void> step, String what) throws Exception {
         int nodeId = base.nodeId();
-        for (long polls = 1; ; polls++) {
-            try {
-                step.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
-                return;
-            } catch (TimeoutException e) {
-                if (stopWanted.getAsBoolean()) {
-                    throw new StartFailure(
-                            Reason.QUORUM_UNAVAILABLE,
-                            "node %d was stopped before the quorum could %s".formatted(nodeId, what),
-                            "");
-                }
-                if (polls % POLLS_PER_WARNING == 0) {
-                    LOG.warn("node {}: waiting for the quorum to {}", nodeId, what);
-                }
-            }
-        }
+        StepSequence.await(
+                step,
+                stopWanted,
+                "node %d was stopped before the quorum could %s".formatted(nodeId, what),
+                () -> LOG.warn("node {}: waiting for the quorum to {}", nodeId, what));
     }
 
     /** Routes failures and resignations to their handler, and leadership changes to the coordinators. */
@@ -252,8 +225,7 @@ final class PartitionsStep implements NodeStep {
 
         @Override
         public long metadataIndex() {
-            NodePartitions replicas = partitions;
-            return replicas == null ? -1 : replicas.follower().appliedIndex();
+            return features.node.appliedIndex();
         }
 
         @Override
@@ -272,21 +244,17 @@ final class PartitionsStep implements NodeStep {
         }
     }
 
-    /** Sends the resignations of leaders to the controller. */
-    private final class ToController implements Resignations.Controller {
-        @Override
-        public CompletableFuture<?> resign(LogId replica, Resignation resignation) {
-            BrokerRef self = base.registration().broker();
-            return base.controller()
-                    .controller()
-                    .resignLeadership(new ResignLeadership(
-                            self,
-                            replica.topicId(),
-                            replica.partition(),
-                            resignation.leaderEpoch(),
-                            resignation.reason().name(),
-                            resignation.reopened(),
-                            resignation.recordsLost()));
-        }
+    private CompletableFuture<?> resign(LogId replica, Resignation resignation) {
+        BrokerRef self = base.registration().broker();
+        return base.controller()
+                .controller()
+                .resignLeadership(new ResignLeadership(
+                        self,
+                        replica.topicId(),
+                        replica.partition(),
+                        resignation.leaderEpoch(),
+                        resignation.reason().name(),
+                        resignation.reopened(),
+                        resignation.recordsLost()));
     }
 }

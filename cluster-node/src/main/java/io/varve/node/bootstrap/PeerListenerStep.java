@@ -104,10 +104,6 @@ final class PeerListenerStep implements NodeStep {
                 client -> budget.tryAcquire(client) ? Optional.of(budget::release) : Optional.empty());
     }
 
-    HostPort advertised() {
-        return addresses.peerAdvertised();
-    }
-
     @Override
     public void stop() throws InterruptedException {
         if (channels != null) {

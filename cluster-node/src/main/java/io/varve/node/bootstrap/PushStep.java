@@ -5,8 +5,6 @@ import io.varve.metadata.image.MetadataImage;
 import io.varve.node.config.MemoryPlan;
 import io.varve.node.feature.NodeStep;
 import io.varve.node.health.TimedPeers;
-import io.varve.node.partition.HostedPartition;
-import io.varve.node.partition.NodePartitions;
 import io.varve.node.partition.ReplicaMetadata;
 import io.varve.node.push.GrpcPeers;
 import io.varve.node.push.InSyncRequests;
@@ -14,10 +12,8 @@ import io.varve.node.push.PushDependencies;
 import io.varve.node.push.PushSettings;
 import io.varve.node.push.ReplicaPush;
 import io.varve.proto.Release;
-import io.varve.replication.Partition;
 import io.varve.replication.link.NodeIdentity;
 import io.varve.replication.link.ProtocolRange;
-import io.varve.storage.LogId;
 import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -26,12 +22,13 @@ import org.jspecify.annotations.Nullable;
 final class PushStep implements NodeStep {
 
     private final CoreSteps base;
-    private volatile @Nullable NodePartitions partitions; // written at the start, read by network loops
+    private final NodeContext node;
     private @Nullable ReplicaPush push;
     private @Nullable TimedPeers timedPeers;
 
-    PushStep(CoreSteps base) {
-        this.base = base;
+    PushStep(NodeContext node) {
+        this.base = node.base;
+        this.node = node;
     }
 
     @Override
@@ -54,7 +51,8 @@ final class PushStep implements NodeStep {
         timedPeers = new TimedPeers(transport);
         ReplicaPush instance = new ReplicaPush(
                 self,
-                new PushDependencies(base.threads().loops(), this::find, new Metadata()),
+                new PushDependencies(
+                        base.threads().loops(), id -> node.replica(id.topicId(), id.partition()), new Metadata()),
                 settings,
                 new InSyncRequests(nodeId, base.controller().controller()::alterPartition),
                 timedPeers);
@@ -71,33 +69,17 @@ final class PushStep implements NodeStep {
         return Objects.requireNonNull(push);
     }
 
-    /** Routes replication messages to these replicas from now on. */
-    void routeTo(NodePartitions instance) {
-        partitions = instance;
-    }
-
     /** Reports an image that the replicas have applied. It also updates the broker epoch, which a retried registration may have changed. */
     void imageApplied(MetadataImage image) {
         push().registered(base.registration().broker().brokerEpoch());
         push().imageApplied(ReplicaMetadata.members(image), image.brokers().keySet());
     }
 
-    private @Nullable Partition find(LogId id) {
-        NodePartitions instance = partitions;
-        return instance == null
-                ? null
-                : instance.table()
-                        .find(id.topicId(), id.partition())
-                        .map(HostedPartition::partition)
-                        .orElse(null);
-    }
-
     private final class Metadata implements PushDependencies.Metadata {
 
         @Override
         public long appliedIndex() {
-            NodePartitions instance = partitions;
-            return instance == null ? -1 : instance.follower().appliedIndex();
+            return node.appliedIndex();
         }
 
         @Override

@@ -62,13 +62,13 @@ final class QuorumStep implements NodeStep {
     private final NodeHealth health;
     private final BooleanSupplier stopWanted;
     private final Consumer<Throwable> onFatal;
+    private final ExecutorService voterThread = ThreadPools.fixed("voter", 1); // serializes changes of its vote
+    private final ExecutorService changeThread = ThreadPools.fixed("voter-change", 1); // changes the voter set
     private final List<Listener> listeners = new ArrayList<>(); // guarded by this
     private @Nullable KnownVoters known;
     private @Nullable VoterDamage damage;
     private @Nullable VoterDisk disk;
     private @Nullable VoterChanges changes;
-    private @Nullable ExecutorService voterThread; // serializes all changes of this node's vote
-    private @Nullable ExecutorService changeThread; // runs changes of the voter set while this node leads
     private @Nullable Runnable cancelPoll;
     private volatile boolean stopping; // volatile: set by the stopping thread, read by the voter thread
     private volatile boolean hasPolledVoters; // volatile: whether a poll was answered since the vote was lost
@@ -117,8 +117,6 @@ final class QuorumStep implements NodeStep {
     public void start() throws StartFailure, InterruptedException {
         KnownVoters voters = new KnownVoters(addresses.quorum());
         known = voters;
-        voterThread = ThreadPools.fixed("voter", 1);
-        changeThread = ThreadPools.fixed("voter-change", 1);
         voters.listen(() -> peers.channels()
                 .votersChanged(voters.voters().stream()
                         .filter(voter -> voter.peer().port() != 0)
@@ -132,7 +130,7 @@ final class QuorumStep implements NodeStep {
                     new VoterChanges(identity().nodeId(), clusterId, () -> quorum, peers.channels(), changeThread);
             changes = leading;
             peers.listener()
-                    .add(new VoteGrpcService(clusterId, voters, () -> quorum, this::grant, voterThread(), leading));
+                    .add(new VoteGrpcService(clusterId, voters, () -> quorum, this::grant, voterThread, leading));
             VoterPoll poll = new VoterPoll(identity().nodeId(), clusterId, voters, peers.channels());
             cancelPoll = threads.timer().every("polling the voter set", POLL, () -> pollVoters(poll));
             if (damage().problem() == null && votes(Identities.raftFormat(config))) {
@@ -152,7 +150,7 @@ final class QuorumStep implements NodeStep {
     /** Starts the voter and waits for it, unless it is joining: the quorum may not have added it yet. */
     private void startVoter() throws StartFailure, InterruptedException, IOException {
         boolean waits = !joins();
-        Future<?> begun = voterThread().submit(() -> {
+        Future<?> begun = voterThread.submit(() -> {
             try {
                 begin(false);
             } catch (IOException | RaftStartException e) {
@@ -257,7 +255,7 @@ final class QuorumStep implements NodeStep {
     /** Starts a voter at the request of the quorum's leader, and returns the identity to add to the voter set. It runs on the voter thread. */
     private VoterSet.Voter grant(VoterSet voters) throws StartFailure, InterruptedException, IOException {
         known().learn(voters);
-        Optional<RatisQuorum> present = Optional.ofNullable(own).flatMap(LocalVoter::quorum);
+        Optional<RatisQuorum> present = running();
         if (present.isPresent()) {
             present.get().noteVoters(voters);
         } else {
@@ -273,8 +271,7 @@ final class QuorumStep implements NodeStep {
             }
             begin(true);
         }
-        String name = Optional.ofNullable(own)
-                .flatMap(LocalVoter::quorum)
+        String name = running()
                 .map(RatisQuorum::name)
                 .orElseThrow(() -> new StartFailure(
                         Reason.QUORUM_UNAVAILABLE,
@@ -342,10 +339,7 @@ final class QuorumStep implements NodeStep {
         public void onVoters(VoterSet voters) {
             runOnVoterThread(() -> {
                 known().learn(voters);
-                LocalVoter present = own;
-                if (voters.contains(voter.name())
-                        && present != null
-                        && present.quorum().equals(Optional.of(voter))) {
+                if (voters.contains(voter.name()) && running().equals(Optional.of(voter))) {
                     activate(voter);
                 }
             });
@@ -402,8 +396,7 @@ final class QuorumStep implements NodeStep {
     private void leaveIfRecovered(VoterSet reported) {
         runOnVoterThread(() -> {
             VoterSet newest = reported.index() > known().decided().index() ? reported : known().decided();
-            Optional.ofNullable(own)
-                    .flatMap(LocalVoter::quorum)
+            running()
                     .filter(voter -> Generations.of(newest.index())
                             > Generations.of(voter.voters().index()))
                     .ifPresent(voter -> {
@@ -423,7 +416,7 @@ final class QuorumStep implements NodeStep {
     /** Queues a task on the voter thread, or drops it if the node is stopping. */
     void runOnVoterThread(Runnable change) {
         try {
-            voterThread().execute(change);
+            voterThread.execute(change);
         } catch (RejectedExecutionException e) {
             LOG.debug("ignoring a voter change because the node is shutting down");
         }
@@ -441,8 +434,9 @@ final class QuorumStep implements NodeStep {
         return Identities.raftIdentity(data.directory().identity());
     }
 
-    private ExecutorService voterThread() {
-        return Objects.requireNonNull(voterThread);
+    /** Returns the voter that has started on this node, even if it has no vote yet. */
+    private Optional<RatisQuorum> running() {
+        return Optional.ofNullable(own).flatMap(LocalVoter::quorum);
     }
 
     private VoterDamage damage() {
@@ -473,12 +467,8 @@ final class QuorumStep implements NodeStep {
         if (cancelPoll != null) {
             cancelPoll.run();
         }
-        if (changeThread != null) {
-            changeThread.shutdownNow(); // Its task may be waiting for other nodes.
-        }
-        if (voterThread != null) {
-            ThreadPools.stop("voter", voterThread);
-        }
+        changeThread.shutdownNow(); // Its task may be waiting for other nodes.
+        ThreadPools.stop("voter", voterThread);
         LocalVoter last = own;
         if (last != null) {
             last.stop();

@@ -36,12 +36,10 @@ import org.slf4j.LoggerFactory;
 final class RegistrationStep implements NodeStep {
 
     private static final Logger LOG = LoggerFactory.getLogger(RegistrationStep.class);
-    private static final long POLL_MILLIS = 100;
-    private static final long POLLS_PER_WARNING = 50;
     private static final long LEAVE_SECONDS = 5;
 
     private final NodeConfig config;
-    private final AdvertisedAddresses reachable;
+    private final AddressesStep addresses;
     private final DataDirectoryStep data;
     private final MetadataStep metadata;
     private final ControllerStep controller;
@@ -61,7 +59,7 @@ final class RegistrationStep implements NodeStep {
      */
     RegistrationStep(
             NodeConfig config,
-            AdvertisedAddresses reachable,
+            AddressesStep addresses,
             DataDirectoryStep data,
             MetadataStep metadata,
             ControllerStep controller,
@@ -69,7 +67,7 @@ final class RegistrationStep implements NodeStep {
             BooleanSupplier stopWanted,
             Consumer<StartFailure> onFatal) {
         this.config = config;
-        this.reachable = reachable;
+        this.addresses = addresses;
         this.data = data;
         this.metadata = metadata;
         this.controller = controller;
@@ -126,26 +124,16 @@ final class RegistrationStep implements NodeStep {
     }
 
     private void awaitRegistered(BrokerSession started) throws InterruptedException, StartFailure {
-        for (long polls = 1; ; polls++) {
-            try {
-                started.registered().get(POLL_MILLIS, TimeUnit.MILLISECONDS);
-                return;
-            } catch (TimeoutException e) {
-                if (stopWanted.getAsBoolean()) {
-                    throw new StartFailure(
-                            Reason.QUORUM_UNAVAILABLE,
-                            "the node was stopped before it could register with a controller",
-                            "");
-                }
-                if (polls % POLLS_PER_WARNING == 0) {
-                    LOG.warn("there is no active controller yet; waiting for one to register with");
-                }
-            } catch (ExecutionException e) {
-                throw e.getCause() instanceof MetadataRejection rejection
-                        ? failure(rejection.error())
-                        : new StartFailure(
-                                Reason.UNKNOWN_SERVER_ERROR, "the registration failed: " + e.getCause(), "", e);
-            }
+        try {
+            StepSequence.await(
+                    started.registered(),
+                    stopWanted,
+                    "the node was stopped before it could register with a controller",
+                    () -> LOG.warn("there is no active controller yet; waiting for one to register with"));
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof MetadataRejection rejection
+                    ? failure(rejection.error())
+                    : new StartFailure(Reason.UNKNOWN_SERVER_ERROR, "the registration failed: " + e.getCause(), "", e);
         }
     }
 
@@ -235,7 +223,7 @@ final class RegistrationStep implements NodeStep {
         return new RegisterBroker(
                 config.identity().id(),
                 new BrokerImage.Identity(directory.identity().directoryId(), UUID.randomUUID()),
-                reachable.endpoints(),
+                addresses.endpoints(),
                 config.identity().rack(),
                 FeatureRange.SUPPORTED,
                 epochs.stored(),

@@ -5,10 +5,7 @@ import io.varve.metadata.image.ClusterConfigCatalog;
 import io.varve.metadata.image.ClusterConfigs;
 import io.varve.node.config.ScrubConfig;
 import io.varve.node.feature.NodeStep;
-import io.varve.node.health.NodeHealth;
 import io.varve.node.metrics.NodeGauges;
-import io.varve.node.metrics.NodeMetrics;
-import io.varve.node.partition.PartitionTable;
 import io.varve.node.upkeep.Job;
 import io.varve.node.upkeep.JobScheduler;
 import io.varve.node.upkeep.Scrubber;
@@ -19,7 +16,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the scrubber, which rereads stored data to detect corruption. */
@@ -27,20 +23,13 @@ final class ScrubStep implements NodeStep {
 
     private static final Duration FIRST_DELAY = Duration.ofMinutes(1);
 
-    private final ScrubConfig config;
+    private final NodeContext node;
     private final CoreSteps base;
-    private final NodeMetrics metrics;
-    private final Supplier<PartitionTable> partitions;
-    private final NodeHealth health;
     private @Nullable Scrubber scrubber;
 
-    ScrubStep(CoreSteps base, Supplier<PartitionTable> partitions, NodeHealth health, NodeMetrics metrics) {
-        this.partitions = partitions;
-        this.health = health;
-
-        this.config = base.config().storage().scrub();
-        this.base = base;
-        this.metrics = metrics;
+    ScrubStep(NodeContext node) {
+        this.node = node;
+        this.base = node.base;
     }
 
     @Override
@@ -50,25 +39,24 @@ final class ScrubStep implements NodeStep {
 
     @Override
     public void start() {
+        ScrubConfig config = base.config().storage().scrub();
         LongSupplier rate = () -> ClusterConfigs.of(base.image())
                 .number(base.nodeId(), ClusterConfigCatalog.SCRUB_RATE, config.bytesPerSecond());
         Scrubber starting = new Scrubber(
                 base.data().directory(),
                 config,
                 this::addSnapshot,
-                health,
+                node.health(),
                 base.threads().clock().instants());
         scrubber = starting;
-        new NodeGauges(metrics.registry()).bindScrub(starting);
+        new NodeGauges(node.metrics().registry()).bindScrub(starting);
         Duration first = config.interval().compareTo(FIRST_DELAY) < 0 ? config.interval() : FIRST_DELAY;
         base.threads().maintenance().add(starting, Job.Kind.SCRUB, new JobScheduler.Rate(rate), first);
     }
 
     private CompletableFuture<Optional<MissingSnapshots.Added>> addSnapshot(LogId log, long fromOffset) {
-        return partitions
-                .get()
-                .find(log.topicId(), log.partition())
-                .map(hosted -> hosted.partition().addMissingSnapshot(fromOffset))
+        return Optional.ofNullable(node.replica(log.topicId(), log.partition()))
+                .map(replica -> replica.addMissingSnapshot(fromOffset))
                 .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()));
     }
 

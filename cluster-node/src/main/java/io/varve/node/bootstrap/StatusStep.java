@@ -30,7 +30,4 @@ record StatusStep(CoreSteps base, PushStep push, NodeHealth health) implements N
         health.watchLinks(() -> push.push().failures());
         base.serve(InspectionServices.whileStarting(base.nodeId(), health));
     }
-
-    @Override
-    public void stop() {}
 }

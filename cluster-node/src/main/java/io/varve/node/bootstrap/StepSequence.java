@@ -6,7 +6,11 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.StringJoiner;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,6 +23,8 @@ import org.slf4j.LoggerFactory;
 final class StepSequence {
 
     private static final Logger LOG = LoggerFactory.getLogger(StepSequence.class);
+    static final long POLL_MILLIS = 100;
+    static final long POLLS_PER_WARNING = 50;
 
     private final List<NodeStep> steps;
     private final Consumer<String> onStep;
@@ -80,6 +86,29 @@ final class StepSequence {
             }
             if (times.length() > 0) {
                 LOG.info("shutdown took (ms): {}", times);
+            }
+        }
+    }
+
+    /**
+     * Lets a starting step wait for the quorum. There is no timeout, because the quorum may need this node's vote.
+     *
+     * @param stopped the message of the failure if the node is stopped first
+     * @param warn runs every five seconds
+     */
+    static void await(Future<?> result, BooleanSupplier stopWanted, String stopped, Runnable warn)
+            throws StartFailure, InterruptedException, ExecutionException {
+        for (long polls = 1; ; polls++) {
+            try {
+                result.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
+                return;
+            } catch (TimeoutException _) {
+                if (stopWanted.getAsBoolean()) {
+                    throw new StartFailure(StartFailure.Reason.QUORUM_UNAVAILABLE, stopped, "");
+                }
+                if (polls % POLLS_PER_WARNING == 0) {
+                    warn.run();
+                }
             }
         }
     }

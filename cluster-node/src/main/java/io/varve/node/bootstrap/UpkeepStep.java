@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.bootstrap;
 
-import io.varve.loop.LoopClock;
-import io.varve.memory.StateMemory;
 import io.varve.metadata.image.ClusterConfigCatalog;
 import io.varve.metadata.image.ClusterConfigs;
 import io.varve.metadata.runtime.SteadyTimer;
@@ -11,9 +9,7 @@ import io.varve.node.config.NodeConfig;
 import io.varve.node.debug.TopicNamesFile;
 import io.varve.node.feature.NodeStep;
 import io.varve.node.feature.queues.QueuesFeature;
-import io.varve.node.health.NodeHealth;
 import io.varve.node.metrics.NodeGauges;
-import io.varve.node.metrics.NodeMetrics;
 import io.varve.node.upkeep.CodecCheck;
 import io.varve.node.upkeep.CompactionDisk;
 import io.varve.node.upkeep.Compactor;
@@ -23,7 +19,6 @@ import io.varve.node.upkeep.Erasure;
 import io.varve.node.upkeep.Job;
 import io.varve.node.upkeep.JobScheduler;
 import io.varve.node.upkeep.Upkeep;
-import io.varve.replication.port.ReplicationCounters;
 import io.varve.storage.LogException;
 import io.varve.storage.PartitionLog;
 import io.varve.storage.file.RealFiles;
@@ -38,43 +33,29 @@ final class UpkeepStep implements NodeStep {
 
     private static final long STOP_SECONDS = 10;
 
+    private final NodeContext node;
     private final NodeConfig config;
     private final DataDirectoryStep data;
     private final PartitionsStep partitions;
     private final DiskWatch disk;
     private final QueuesFeature queues;
-    private final NodeHealth health;
-    private final StateMemory memory;
-    private final LoopClock clock;
-    private final NodeMetrics metrics;
-    private final ReplicationCounters replication;
     private final SteadyTimer timer;
     private final ThreadsStep threads;
     private final List<Job> jobs = new ArrayList<>();
 
-    private @Nullable Compactor compactor;
+    private boolean isStarted;
     private final TopicNamesFile names;
 
-    UpkeepStep(
-            CoreSteps base,
-            PartitionsStep partitions,
-            DiskWatch disk,
-            NodeHealth health,
-            NodeMetrics metrics,
-            QueuesFeature queues) {
-        this.queues = queues;
-        this.threads = base.threads();
-        this.clock = base.threads().clock();
-        this.metrics = metrics;
-        this.replication = base.threads().push().counters();
-        this.memory = base.threads().stateMemory();
-        this.health = health;
-        this.config = base.config();
-        this.data = base.data();
+    UpkeepStep(NodeContext node, PartitionsStep partitions, DiskWatch disk, QueuesFeature queues) {
+        this.node = node;
+        this.config = node.config();
+        this.threads = node.base.threads();
+        this.data = node.base.data();
         this.partitions = partitions;
         this.disk = disk;
+        this.queues = queues;
         this.names = new TopicNamesFile(new RealFiles(), config.storage().directory());
-        this.timer = new SteadyTimer("upkeep", base.threads().tasks());
+        this.timer = new SteadyTimer("upkeep", threads.tasks());
     }
 
     @Override
@@ -88,22 +69,22 @@ final class UpkeepStep implements NodeStep {
                 data.directory(),
                 partitions.partitions().table(),
                 disk,
-                clock,
-                replication,
+                node.clock(),
+                threads.push().counters(),
                 queues.holds(),
-                partitions::image);
+                node::image);
         // Appends must not begin on a disk that is full already.
         upkeep.checkDisk();
         upkeep.start(timer, config.timers(), config.disk().checkInterval());
         startForecast();
-        threads.maintenanceThreads().execute(new CodecCheck(health)); // The start does not wait for this check.
+        threads.maintenanceThreads().execute(new CodecCheck(node.health())); // The start does not wait for this check.
         timer.every("writing topic names", Duration.ofSeconds(1), this::writeTopicNames);
         startJobs(new CompactionDisk(disk, upkeep::checkDisk));
     }
 
     private void startForecast() {
-        DiskForecast forecast = new DiskForecast(config.disk().hardFreeBytes(), health);
-        new NodeGauges(metrics.registry()).bindForecast(forecast);
+        DiskForecast forecast = new DiskForecast(config.disk().hardFreeBytes(), node.health());
+        new NodeGauges(node.metrics().registry()).bindForecast(forecast);
         timer.every(
                 "disk forecast",
                 config.disk().checkInterval(),
@@ -115,26 +96,31 @@ final class UpkeepStep implements NodeStep {
             names.update(
                     partitions.partitions().table().all().stream()
                             .map(hosted -> hosted.partition().id()),
-                    partitions.image().topics());
+                    node.image().topics());
         }
     }
 
     private void startJobs(CompactionDisk space) {
         CompactionConfig compaction = config.timers().compaction();
-        var rate = new JobScheduler.Rate(() -> ClusterConfigs.of(partitions.image())
+        var rate = new JobScheduler.Rate(() -> ClusterConfigs.of(node.image())
                 .number(config.identity().id(), ClusterConfigCatalog.COMPACTION_RATE, compaction.bytesPerSecond()));
-        Compactor starting = new Compactor(
-                compaction, partitions.partitions().table(), space, memory, clock, PartitionLog::compaction);
-        compactor = starting;
-        new NodeGauges(metrics.registry()).bindBackgroundWork(starting, threads.pace());
+        Compactor compactor = new Compactor(
+                compaction,
+                partitions.partitions().table(),
+                space,
+                node.memory(),
+                node.clock(),
+                PartitionLog::compaction);
+        isStarted = true;
+        new NodeGauges(node.metrics().registry()).bindBackgroundWork(compactor, threads.pace());
         data.directory().limitRewrites(space);
         threads.maintenance().watch(() -> disk.now().state());
         Duration interval = compaction.checkInterval();
         Duration first = interval.compareTo(Upkeep.FIRST_CHECK) < 0 ? interval : Upkeep.FIRST_CHECK; // H22
         Duration erasure = Erasure.interval(config.timers().retentionCheck());
-        add(starting.internalTopics(), Job.Kind.INTERNAL_COMPACTION, rate, first);
-        add(starting.userTopics(), Job.Kind.COMPACTION, rate, first);
-        add(Erasure.byDeadline(data.directory(), erasure, clock), Job.Kind.ERASURE, rate, erasure);
+        add(compactor.internalTopics(), Job.Kind.INTERNAL_COMPACTION, rate, first);
+        add(compactor.userTopics(), Job.Kind.COMPACTION, rate, first);
+        add(Erasure.byDeadline(data.directory(), erasure, node.clock()), Job.Kind.ERASURE, rate, erasure);
         add(Erasure.forSpace(data.directory(), Upkeep.FULL_DISK_CHECK), Job.Kind.SHRINKING, null, Duration.ZERO);
     }
 
@@ -148,7 +134,7 @@ final class UpkeepStep implements NodeStep {
         timer.shutdown();
         threads.stopJobs(jobs);
         timer.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS);
-        if (compactor != null) {
+        if (isStarted) {
             writeTopicNames();
         }
     }

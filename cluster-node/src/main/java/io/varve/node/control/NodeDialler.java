@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.node.control;
 
-import io.grpc.stub.StreamObserver;
 import io.varve.metadata.command.BrokerRef;
 import io.varve.metadata.controller.DialResult;
 import io.varve.metadata.controller.ReplicaAnswer;
@@ -41,8 +40,8 @@ public final class NodeDialler implements NodeProbe {
 
     private static final int CONNECT_MILLIS = 1000;
     private static final int RESET_WAIT_MILLIS = 50;
-    private static final long REPORT_SECONDS = 1;
-    private static final long SCRUB_SECONDS = 30;
+    private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration SCRUB_TIMEOUT = Duration.ofSeconds(30);
 
     private final int self;
     private final PeerChannels channels;
@@ -136,63 +135,24 @@ public final class NodeDialler implements NodeProbe {
 
     @Override
     public CompletableFuture<ReplicaAnswer> report(BrokerRef broker, ReplicaId replica) {
-        CompletableFuture<ReplicaAnswer> report = new CompletableFuture<>();
-        var channel = channels.channel(broker.nodeId(), Use.CALLS);
-        if (channel.isEmpty()) {
-            return CompletableFuture.completedFuture(new ReplicaAnswer.Unreachable());
-        }
         DescribeReplicaRequest request = DescribeReplicaRequest.newBuilder()
                 .setBrokerEpoch(broker.brokerEpoch())
                 .setTopicId(Uuids.toBytes(replica.topicId()))
                 .setPartition(replica.partition())
                 .build();
-        ReplicaServiceGrpc.newStub(channel.get())
-                .withDeadlineAfter(REPORT_SECONDS, TimeUnit.SECONDS)
-                .describeReplica(request, new StreamObserver<>() {
-                    @Override
-                    public void onNext(DescribeReplicaResponse response) {
-                        report.complete(answer(response));
-                    }
-
-                    @Override
-                    public void onError(Throwable why) {
-                        report.complete(new ReplicaAnswer.Unreachable());
-                    }
-
-                    @Override
-                    public void onCompleted() {
-                        report.complete(new ReplicaAnswer.Unreachable());
-                    }
-                });
-        return report;
+        return channels.call(
+                        broker.nodeId(),
+                        Use.CALLS,
+                        ReplicaServiceGrpc.getDescribeReplicaMethod(),
+                        request,
+                        REPORT_TIMEOUT)
+                .handle((response, failure) -> failure == null ? answer(response) : new ReplicaAnswer.Unreachable());
     }
 
     @Override
     public CompletableFuture<Optional<ScrubReplicaResponse>> scrub(int node, ScrubReplicaRequest request) {
-        var channel = channels.channel(node, Use.CALLS);
-        if (channel.isEmpty()) {
-            return CompletableFuture.completedFuture(Optional.empty());
-        }
-        CompletableFuture<Optional<ScrubReplicaResponse>> progress = new CompletableFuture<>();
-        RepairServiceGrpc.newStub(channel.get())
-                .withDeadlineAfter(SCRUB_SECONDS, TimeUnit.SECONDS)
-                .scrubReplica(request, new StreamObserver<>() {
-                    @Override
-                    public void onNext(ScrubReplicaResponse response) {
-                        progress.complete(Optional.of(response));
-                    }
-
-                    @Override
-                    public void onError(Throwable why) {
-                        progress.complete(Optional.empty());
-                    }
-
-                    @Override
-                    public void onCompleted() {
-                        progress.complete(Optional.empty());
-                    }
-                });
-        return progress;
+        return channels.call(node, Use.CALLS, RepairServiceGrpc.getScrubReplicaMethod(), request, SCRUB_TIMEOUT)
+                .handle((response, _) -> Optional.ofNullable(response));
     }
 
     private static ReplicaAnswer answer(DescribeReplicaResponse response) {

@@ -15,5 +15,5 @@ public interface NodeStep {
     void start() throws Exception;
 
     /** Stops whatever was started, even after a partial start. Waits for a bounded time only. */
-    void stop() throws Exception;
+    default void stop() throws Exception {}
 }

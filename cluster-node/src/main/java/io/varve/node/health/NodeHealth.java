@@ -14,6 +14,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -65,6 +66,15 @@ public final class NodeHealth {
             leaderLostNanos = OptionalLong.of(System.nanoTime());
         }
         warnings.put(component, new Warning(component, reason, message));
+    }
+
+    /** Reports a warning, or clears the component if the message is empty. */
+    public void warnOrClear(String component, HealthReason reason, String message) {
+        if (message.isEmpty()) {
+            clear(component);
+        } else {
+            warn(component, reason, message);
+        }
     }
 
     /** Removes the component's problem and its warning. */
@@ -200,7 +210,7 @@ public final class NodeHealth {
 
     /** Returns the problems that make the node unready, the fatal ones first. */
     public List<Problem> problems() {
-        return java.util.stream.Stream.concat(fatal.values().stream(), problems.values().stream())
+        return Stream.concat(fatal.values().stream(), problems.values().stream())
                 .toList();
     }
 }

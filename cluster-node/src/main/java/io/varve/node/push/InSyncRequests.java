@@ -7,7 +7,6 @@ import io.varve.metadata.command.CommandBody.AlterPartition;
 import io.varve.metadata.command.CommandBody.PartitionToAlter;
 import io.varve.metadata.image.CommandResult.PartitionResult;
 import io.varve.metadata.image.MetadataError;
-import io.varve.proto.v1.ErrorReason;
 import io.varve.replication.Partition;
 import io.varve.replication.PeerPort.Proposal;
 import io.varve.replication.protocol.InSyncAnswer;
@@ -150,17 +149,14 @@ public final class InSyncRequests {
         if (error == null) {
             return Verdict.ACCEPTED;
         }
-        ErrorReason reason = error.reason();
-        if (reason == ErrorReason.ERROR_REASON_INELIGIBLE_REPLICA) {
-            return Verdict.INELIGIBLE;
-        } else if (reason == ErrorReason.ERROR_REASON_INVALID_REQUEST) {
-            return Verdict.INVALID;
-        } else if (reason == ErrorReason.ERROR_REASON_FENCED_LEADER_EPOCH
-                || reason == ErrorReason.ERROR_REASON_INVALID_UPDATE_VERSION
-                || reason == ErrorReason.ERROR_REASON_STALE_BROKER_EPOCH
-                || reason == ErrorReason.ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION) {
-            return Verdict.OUTDATED;
-        }
-        return Verdict.UNKNOWN;
+        return switch (error.reason()) {
+            case ERROR_REASON_INELIGIBLE_REPLICA -> Verdict.INELIGIBLE;
+            case ERROR_REASON_INVALID_REQUEST -> Verdict.INVALID;
+            case ERROR_REASON_FENCED_LEADER_EPOCH,
+                    ERROR_REASON_INVALID_UPDATE_VERSION,
+                    ERROR_REASON_STALE_BROKER_EPOCH,
+                    ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION -> Verdict.OUTDATED;
+            default -> Verdict.UNKNOWN;
+        };
     }
 }

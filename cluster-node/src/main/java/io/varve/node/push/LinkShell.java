@@ -122,12 +122,7 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
     CompletableFuture<LinkView> view() {
         CompletableFuture<LinkView> view = new CompletableFuture<>();
         loop.post(() -> view.complete(new LinkView(
-                peer,
-                link.isUp(),
-                lastFailure,
-                link.queuedBytes(),
-                link.inFlightBytes(PeerStream.DATA),
-                link.inFlightBytes(PeerStream.CATCH_UP))));
+                link.isUp(), link.inFlightBytes(PeerStream.DATA), link.inFlightBytes(PeerStream.CATCH_UP))));
         return view;
     }
 

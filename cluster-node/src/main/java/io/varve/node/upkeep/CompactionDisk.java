@@ -29,8 +29,7 @@ public record CompactionDisk(DiskWatch watch, Check check) implements Compaction
     @Override
     public @Nullable Reservation reserve(long bytes) {
         measure();
-        DiskWatch.Reservation granted = watch.reserve(bytes);
-        return granted == null ? null : granted::close;
+        return watch.reserve(bytes);
     }
 
     private void measure() {

@@ -8,6 +8,7 @@ import io.varve.node.health.NodeHealth;
 import io.varve.proto.HealthReason;
 import io.varve.record.Sizes;
 import io.varve.replication.DiskShortage;
+import io.varve.storage.CompactionSpace.Reservation;
 import io.varve.storage.LogException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -109,12 +110,6 @@ public final class DiskWatch implements AppendGate {
             case SOFT, OFFLINE -> DiskSpace.NEARLY_FULL;
             case FULL -> DiskSpace.FULL;
         };
-    }
-
-    /** Disk space that one piece of background work may write until it closes the reservation. */
-    public interface Reservation extends AutoCloseable {
-        @Override
-        void close();
     }
 
     /** Returns how much background work may still reserve. It must leave half of the hard watermark free, or half of what remains of it (H16). */

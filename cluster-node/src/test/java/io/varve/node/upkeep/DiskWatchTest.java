@@ -7,6 +7,7 @@ import io.varve.node.config.DiskConfig;
 import io.varve.node.health.NodeHealth;
 import io.varve.proto.HealthReason;
 import io.varve.replication.DiskShortage;
+import io.varve.storage.CompactionSpace.Reservation;
 import io.varve.storage.LogException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -119,7 +120,7 @@ class DiskWatchTest {
     @Test
     void shouldNotStopInternalTopicsForTemporaryFiles() { // H16
         disk.update(799);
-        try (DiskWatch.Reservation reservation = disk.reserve(300)) {
+        try (Reservation reservation = disk.reserve(300)) {
             assertThat(reservation).isNotNull();
             disk.update(499);
             assertThat(stopsInternalTopics()).isFalse();
@@ -132,7 +133,7 @@ class DiskWatchTest {
         assertThat(disk.reservableBytes()).isEqualTo(600);
         disk.update(300);
         assertThat(disk.reserve(151)).isNull();
-        try (DiskWatch.Reservation reservation = disk.reserve(100)) {
+        try (Reservation reservation = disk.reserve(100)) {
             assertThat(reservation).isNotNull();
             assertThat(disk.reservableBytes()).isEqualTo(50);
         }

@@ -38,10 +38,8 @@ public final class BatchLimitFeature implements Feature {
         imageChanged();
         node.every("checking the batch limit", CHECK_INTERVAL, () -> {
             imageChanged(); // This repeats a publication that has failed.
-            warning(node.image(), limit)
-                    .ifPresentOrElse(
-                            message -> node.health().warn(name(), HealthReason.BATCH_LIMIT_LOW, message),
-                            () -> node.health().clear(name()));
+            String message = warning(node.image(), limit).orElse("");
+            node.health().warnOrClear(name(), HealthReason.BATCH_LIMIT_LOW, message);
         });
     }
 

@@ -74,7 +74,4 @@ public final class LossFeature implements Feature {
     private static BrokerException unavailable(String message) {
         return new BrokerException(ErrorReason.ERROR_REASON_KAFKA_STORAGE_ERROR, message);
     }
-
-    @Override
-    public void stop() {}
 }

@@ -131,12 +131,7 @@ public final class SchemasFeature implements Feature {
         started.tail().refresh();
         Map<HealthReason, String> found = RegistryHealth.check(started.tail(), limitBytes, node.image(), node.nodeId());
         for (HealthReason warning : RegistryHealth.REASONS) {
-            String message = found.get(warning);
-            if (message == null) {
-                node.health().clear(warning.name());
-            } else {
-                node.health().warn(warning.name(), warning, message);
-            }
+            node.health().warnOrClear(warning.name(), warning, found.getOrDefault(warning, ""));
         }
     }
 

@@ -82,7 +82,4 @@ public record ScrubFeature(FeatureContext node, RepairFeature repair) implements
                 .description(meaning)
                 .register(node.metrics().registry());
     }
-
-    @Override
-    public void stop() {}
 }

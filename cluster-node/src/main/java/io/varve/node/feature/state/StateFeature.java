@@ -36,7 +36,4 @@ public record StateFeature(FeatureContext node) implements Feature {
                         node.calls(),
                         () -> broker.admin().security().describeCertificates(Caller.cluster(), request)));
     }
-
-    @Override
-    public void stop() {}
 }

@@ -100,22 +100,14 @@ public final class BackupFeature implements Feature {
                 port,
                 new SecureRandom());
         node.every("checking the backups", Duration.ofSeconds(1), () -> {
-            warn("checkpoints", HealthReason.CHECKPOINT_STALE, status().checkpointWarning());
-            warn("restore", HealthReason.RESTORE_STALLED, status().restoreWarning());
+            node.health().warnOrClear("checkpoints", HealthReason.CHECKPOINT_STALE, status().checkpointWarning());
+            node.health().warnOrClear("restore", HealthReason.RESTORE_STALLED, status().restoreWarning());
         });
     }
 
     private Backups.Status status() {
         Backups started = backups;
         return started == null ? Backups.Status.NONE : started.status();
-    }
-
-    private void warn(String component, HealthReason reason, String warning) {
-        if (warning.isEmpty()) {
-            node.health().clear(component);
-        } else {
-            node.health().warn(component, reason, warning);
-        }
     }
 
     private Backups backups() {
