@@ -31,16 +31,9 @@ final class EvenBytes {
         if (taking.length < 2) {
             return false;
         }
-        long all = 0;
-        long most = 0;
-        long least = Long.MAX_VALUE;
-        for (int node : taking) {
-            all += layout.bytes(node);
-            most = Math.max(most, layout.bytes(node));
-            least = Math.min(least, layout.bytes(node));
-        }
-        tolerated = all / taking.length / TOLERATED_PART;
-        return most - least > tolerated && exchangeAll(new Holdings(layout));
+        var bytes = IntStream.of(taking).mapToLong(layout::bytes).summaryStatistics();
+        tolerated = bytes.getSum() / taking.length / TOLERATED_PART;
+        return bytes.getMax() - bytes.getMin() > tolerated && exchangeAll(new Holdings(layout));
     }
 
     private boolean exchangeAll(Holdings holdings) {

@@ -3,6 +3,8 @@ package io.varve.metadata.balance;
 
 import static io.varve.metadata.balance.Layout.NONE;
 
+import java.util.stream.IntStream;
+
 /**
  * Balances preferred leaders without changing replica counts. It first picks other leaders among a partition's replicas, which copies nothing.
  * Nodes swap partitions only if that is not enough, for example if one node has all unreplicated partitions. Without racks, nodes then differ by at
@@ -25,13 +27,8 @@ final class EvenLeaders {
     }
 
     private boolean isEven() {
-        int fewest = Integer.MAX_VALUE;
-        int most = 0;
-        for (int node : nodes.taking()) {
-            fewest = Math.min(fewest, layout.led(node));
-            most = Math.max(most, layout.led(node));
-        }
-        return most - fewest < 2 || nodes.taking().length == 0;
+        var led = IntStream.of(nodes.taking()).map(layout::led).summaryStatistics();
+        return led.getCount() == 0 || led.getMax() - led.getMin() < 2;
     }
 
     private boolean exchangeAll() {

@@ -3,6 +3,8 @@ package io.varve.metadata.balance;
 
 import static io.varve.metadata.balance.Layout.NONE;
 
+import java.util.stream.IntStream;
+
 /**
  * Moves replicas from nodes that hold more of them to nodes that hold fewer, until none that may move would even anything out. In a cluster without
  * racks, or with racks of one size, nodes then differ by one at most. <i>Confined to one thread.</i>
@@ -23,10 +25,7 @@ final class EvenReplicas {
         if (nodes.taking().length == 0) {
             return false;
         }
-        long all = 0;
-        for (int node : nodes.taking()) {
-            all += layout.held(node);
-        }
+        long all = IntStream.of(nodes.taking()).mapToLong(layout::held).sum();
         int low = (int) (all / nodes.taking().length);
         int high = all % nodes.taking().length == 0 ? low : low + 1;
         fewest = fewest();

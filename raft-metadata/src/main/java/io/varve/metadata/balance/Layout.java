@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.balance;
 
+import com.google.common.math.IntMath;
 import io.varve.metadata.balance.Plan.Share;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.PartitionImage;
@@ -75,14 +76,10 @@ final class Layout {
 
     private static int stride(int partitions) {
         int stride = Math.max(1, (int) (partitions * GOLDEN));
-        while (greatestCommonDivisor(stride, partitions) > 1) {
+        while (IntMath.gcd(stride, partitions) > 1) {
             stride++;
         }
         return stride;
-    }
-
-    private static int greatestCommonDivisor(int a, int b) {
-        return b == 0 ? a : greatestCommonDivisor(b, a % b);
     }
 
     NodeTable nodes() {

@@ -52,7 +52,7 @@ final class NecessaryMoves {
     private void settle(int p) {
         int now = layout.replicas(p).length;
         int wanted = goal.replicationFactor() == 0 ? now : goal.replicationFactor();
-        boolean must = wanted != now || anyLeaves(p);
+        boolean must = wanted != now || Arrays.stream(layout.replicas(p)).anyMatch(nodes::leaves);
         var partition = layout.origin(p).partition();
         if (partition.move().isPresent()) {
             if (must) {
@@ -89,15 +89,6 @@ final class NecessaryMoves {
                     .min(Comparator.comparingInt(layout::led))
                     .ifPresent(node -> layout.lead(p, node));
         }
-    }
-
-    private boolean anyLeaves(int p) {
-        for (int node : layout.replicas(p)) {
-            if (nodes.leaves(node)) {
-                return true;
-            }
-        }
-        return false;
     }
 
     private void resize(int p, int wanted) {
@@ -199,18 +190,11 @@ final class NecessaryMoves {
 
     /** Returns the node whose replica should be removed when the partition has too many. */
     private int leastUseful(int p) {
-        int found = NONE;
-        int foundScore = 0;
-        for (int node : layout.replicas(p)) {
-            int score = uselessness(p, node);
-            if (found == NONE
-                    || score > foundScore
-                    || (score == foundScore && layout.held(node) > layout.held(found))) {
-                found = node;
-                foundScore = score;
-            }
-        }
-        return found;
+        return Arrays.stream(layout.replicas(p))
+                .boxed()
+                .max(Comparator.<Integer>comparingInt(node -> uselessness(p, node))
+                        .thenComparingInt(layout::held))
+                .orElseThrow();
     }
 
     private int uselessness(int p, int node) {

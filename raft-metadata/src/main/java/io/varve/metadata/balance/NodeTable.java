@@ -4,7 +4,6 @@ package io.varve.metadata.balance;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.BrokerImage.Duty;
 import io.varve.metadata.image.Racks;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -113,10 +112,6 @@ final class NodeTable {
     }
 
     List<Integer> ids(int[] these) {
-        var ids = new ArrayList<Integer>(these.length);
-        for (int node : these) {
-            ids.add(nodes.get(node).id());
-        }
-        return ids;
+        return IntStream.of(these).mapToObj(node -> nodes.get(node).id()).toList();
     }
 }

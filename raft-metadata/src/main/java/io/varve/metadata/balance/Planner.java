@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.function.ToLongFunction;
+import java.util.stream.IntStream;
 
 /**
  * Plans the assignment of replicas and preferred leaders. It balances replica counts, then preferred leaders, then bytes across the
@@ -60,11 +61,9 @@ public final class Planner {
     }
 
     private static List<Share> shares(Layout layout) {
-        var shares = new ArrayList<Share>();
-        for (int node = 0; node < layout.nodes().count(); node++) {
-            shares.add(layout.share(node));
-        }
-        return shares;
+        return IntStream.range(0, layout.nodes().count())
+                .mapToObj(layout::share)
+                .toList();
     }
 
     private static Plan plan(Layout layout, List<Share> before, List<MetadataError> problems) {

@@ -23,10 +23,6 @@ public record MetadataDelta(long index, long term, long prevIndex, List<Metadata
         records = List.copyOf(records);
     }
 
-    public boolean isEmpty() {
-        return records.isEmpty();
-    }
-
     /** Returns the ids of the topics that were created or whose configs changed, except those that were removed. */
     public Set<UUID> configuredTopics() {
         var ids = new TreeSet<UUID>();

@@ -60,19 +60,6 @@ public sealed interface MetadataRecord {
         public UncleanElectionRecord {
             reports = List.copyOf(reports);
         }
-
-        /** Returns the number of committed records that the reports show to be lost, which is a lower bound. */
-        public long knownLostRecords() {
-            long end = 0;
-            long highWatermark = 0;
-            for (var r : reports) {
-                if (r.nodeId() == leader) {
-                    end = r.report().logEndOffset();
-                }
-                highWatermark = Math.max(highWatermark, r.report().highWatermarkCheckpoint());
-            }
-            return Math.max(0, highWatermark - end);
-        }
     }
 
     /** Replaces the data-loss notice of the same partition. */

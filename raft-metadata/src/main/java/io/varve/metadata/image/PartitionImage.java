@@ -183,15 +183,7 @@ public record PartitionImage(
 
     /** Returns this partition with the given state, in the next partition epoch, which every change needs (P1). */
     public PartitionImage next(InSync nextInSync, Leadership nextLeadership) {
-        return new PartitionImage(
-                partition,
-                assignment,
-                nextInSync,
-                nextLeadership,
-                partitionEpoch + 1,
-                minIsr,
-                durability,
-                lastUncleanEpoch);
+        return nextAssignment(assignment, nextInSync, nextLeadership, minIsr);
     }
 
     public PartitionImage nextUnclean(InSync nextInSync, Leadership nextLeadership) {
@@ -207,15 +199,7 @@ public record PartitionImage(
     }
 
     public PartitionImage nextMinIsr(int nextMinIsr, InSync nextInSync) {
-        return new PartitionImage(
-                partition,
-                assignment,
-                nextInSync,
-                leadership,
-                partitionEpoch + 1,
-                nextMinIsr,
-                durability,
-                lastUncleanEpoch);
+        return nextAssignment(assignment, nextInSync, leadership, nextMinIsr);
     }
 
     /** Returns this partition with another assignment, in the next partition epoch. */

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.metadata.image;
 
-import com.google.protobuf.ByteString;
 import io.varve.metadata.image.BrokerImage.Duty;
 import io.varve.metadata.image.MetadataRecord.AbandonedRangeRecord;
 import io.varve.metadata.image.MetadataRecord.BrokerRecord;
@@ -57,21 +56,13 @@ public final class RecordCodec {
         var out = ImageRecord.newBuilder();
         switch (r) {
             case ControllerRecord c -> out.setController(controller(c.controller()));
-            case FeatureRecord f ->
-                out.setFeature(
-                        io.varve.proto.metadata.v1.FeatureRecord.newBuilder().setLevel(f.level()));
+            case FeatureRecord f -> out.getFeatureBuilder().setLevel(f.level());
             case BrokerRecord b -> out.setBroker(broker(b.broker()));
-            case BrokerRemovedRecord b ->
-                out.setBrokerRemoved(io.varve.proto.metadata.v1.BrokerRemovedRecord.newBuilder()
-                        .setId(b.id()));
+            case BrokerRemovedRecord b -> out.getBrokerRemovedBuilder().setId(b.id());
             case TopicRecord t -> out.setTopic(topic(t));
             case PartitionRecord p -> out.setPartition(partition(p.topicId(), p.partition()));
-            case TopicRemovedRecord t ->
-                out.setTopicRemoved(io.varve.proto.metadata.v1.TopicRemovedRecord.newBuilder()
-                        .setTopicId(Uuids.toBytes(t.id())));
-            case ProducerIdsRecord p ->
-                out.setProducerIds(io.varve.proto.metadata.v1.ProducerIdsRecord.newBuilder()
-                        .setNextProducerId(p.nextProducerId()));
+            case TopicRemovedRecord t -> out.getTopicRemovedBuilder().setTopicId(Uuids.toBytes(t.id()));
+            case ProducerIdsRecord p -> out.getProducerIdsBuilder().setNextProducerId(p.nextProducerId());
             case RequestRecord q ->
                 out.setRequest(io.varve.proto.metadata.v1.RequestRecord.newBuilder()
                         .setRequestId(request(q.id()))
@@ -314,15 +305,13 @@ public final class RecordCodec {
     }
 
     static PartitionImage partition(io.varve.proto.metadata.v1.PartitionRecord p) {
-        var directories = new ArrayList<UUID>();
-        for (ByteString id : p.getReplicaDirectoriesList()) {
-            directories.add(Uuids.fromBytes(id));
-        }
         return new PartitionImage(
                 p.getPartition(),
                 new Assignment(
                         p.getReplicasList(),
-                        directories,
+                        p.getReplicaDirectoriesList().stream()
+                                .map(Uuids::fromBytes)
+                                .toList(),
                         p.hasMove() ? Optional.of(move(p.getMove())) : Optional.empty(),
                         p.getPinned()),
                 new InSync(p.getIsrList(), p.getElrList(), p.getLastKnownElrList()),

@@ -180,17 +180,7 @@ public record TopicImage(
     }
 
     TopicImage plus(DataLoss notice) {
-        return new TopicImage(
-                id,
-                name,
-                configs,
-                durability,
-                partitions,
-                dataLoss.plus(notice.partition(), notice),
-                abandoned,
-                mode,
-                remote,
-                hasQueues);
+        return withDataLoss(dataLoss.plus(notice.partition(), notice));
     }
 
     TopicImage plus(AbandonedRange range) {
@@ -201,16 +191,10 @@ public record TopicImage(
     }
 
     TopicImage minusDataLoss(int partition) {
-        return new TopicImage(
-                id,
-                name,
-                configs,
-                durability,
-                partitions,
-                dataLoss.minus(partition),
-                abandoned,
-                mode,
-                remote,
-                hasQueues);
+        return withDataLoss(dataLoss.minus(partition));
+    }
+
+    private TopicImage withDataLoss(PSortedMap<Integer, DataLoss> next) {
+        return new TopicImage(id, name, configs, durability, partitions, next, abandoned, mode, remote, hasQueues);
     }
 }

@@ -101,7 +101,7 @@ class DataLossTest {
         assertThat(CommandCodec.decode(CommandCodec.encode(command))).isEqualTo(new Decoded.Understood(command));
         assertRecordsSurviveTheCodec(world.applied(command));
         assertThat(notices()).isEmpty();
-        assertThat(world.applied(command).delta().isEmpty()).isTrue();
+        assertThat(world.applied(command).delta().records().isEmpty()).isTrue();
     }
 
     @Test

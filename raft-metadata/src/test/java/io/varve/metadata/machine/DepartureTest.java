@@ -141,13 +141,13 @@ class DepartureTest extends ThreeNodesFixture {
                 .isEqualTo(ErrorReason.ERROR_REASON_INVALID_REQUEST);
         var applied = world.applied(MetadataCommand.unfenced(unclean(3, report(3, 2, 10, 9), report(2, 2, 5, 14))));
         expect(3, 5, List.of(3), List.of());
-        var announced = new ArrayList<Long>();
+        var announced = new ArrayList<NodeReport>();
         for (var r : applied.delta().records()) {
             if (r instanceof UncleanElectionRecord u) {
-                announced.add(u.knownLostRecords());
+                announced.addAll(u.reports());
             }
         }
-        assertThat(announced).containsExactly(4L);
+        assertThat(announced).containsExactlyInAnyOrder(report(3, 2, 10, 9), report(2, 2, 5, 14));
     }
 
     @Test

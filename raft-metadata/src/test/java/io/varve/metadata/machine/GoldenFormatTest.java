@@ -232,7 +232,7 @@ class GoldenFormatTest {
     void shouldKeepTheBytesOfUncleanElection() throws IOException {
         var record = new MetadataRecord.UncleanElectionRecord(
                 uuid("orders"), 1, 2, 7, List.of(new NodeReport(2, 9, new ReplicaReport(4, 900, 950))));
-        assertThat(record.knownLostRecords()).isEqualTo(50);
+
         var encoded = RecordCodec.encode(record);
         var lines = List.of(HexFormat.of().formatHex(encoded.toByteArray()));
         assertThat(lines).isEqualTo(golden("unclean-election-v1.txt", lines));

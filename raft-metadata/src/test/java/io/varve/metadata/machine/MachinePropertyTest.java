@@ -57,7 +57,7 @@ class MachinePropertyTest {
                 shouldNotFallBack(seed, image, applied.image());
                 shouldKeepElrByRule(seed, command.body(), image, applied.image());
                 shouldNotTrustUncleanRestart(seed, command.body(), applied);
-                changes += applied.delta().isEmpty() ? 0 : 1;
+                changes += applied.delta().records().isEmpty() ? 0 : 1;
                 arrivals += moving(image) > moving(applied.image()) ? 1 : 0;
                 image = applied.image();
             }
@@ -162,7 +162,7 @@ class MachinePropertyTest {
     private static void shouldNotTrustUncleanRestart(int seed, CommandBody body, Applied applied) {
         if (!(body instanceof CommandBody.RegisterBroker r)
                 || applied.result().rejection().isPresent()
-                || applied.delta().isEmpty()) {
+                || applied.delta().records().isEmpty()) {
             return;
         }
         for (var t : applied.image().topics().all()) {

@@ -192,7 +192,7 @@ class MqttRouteCommandsTest {
             assertThat(applied.result().toString()).doesNotContain("UNKNOWN_SERVER_ERROR");
             assertThat(ImageInvariants.violation(image)).isEmpty();
             assertThat(image.mqttRoutes().version() > before.mqttRoutes().version())
-                    .isEqualTo(!delta.isEmpty());
+                    .isEqualTo(!delta.records().isEmpty());
             assertThat(before.plus(new MetadataDelta(delta.index(), delta.term(), delta.prevIndex(), sent)))
                     .isEqualTo(image);
             assertThat(SnapshotCodec.decode(SnapshotCodec.encode(image))).isEqualTo(image);
