@@ -22,6 +22,7 @@ import io.varve.proto.v1.RedriveRequest;
 import io.varve.proto.v1.RedriveResponse;
 import io.varve.transport.BulkMethods;
 import io.varve.transport.EventLoops;
+import io.varve.transport.ListenerSocket;
 import io.varve.transport.ProduceBatch;
 import io.varve.transport.ServerFactory;
 import io.varve.transport.ServerSettings;
@@ -130,7 +131,7 @@ public final class FakeNode implements AutoCloseable {
                 .build();
         server = new ServerFactory(loops, ServerSettings.forBatchesUpTo(MAX_BATCH_BYTES), executor)
                 .create(
-                        new InetSocketAddress("localhost", wantedPort),
+                        ListenerSocket.plain(new InetSocketAddress("localhost", wantedPort)),
                         Stream.of(
                                         ServerInterceptors.intercept(produce, owner),
                                         owner.bindService(),

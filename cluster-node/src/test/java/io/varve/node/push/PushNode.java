@@ -23,6 +23,7 @@ import io.varve.storage.LogId;
 import io.varve.storage.LogSettings;
 import io.varve.storage.file.RealFiles;
 import io.varve.transport.EventLoops;
+import io.varve.transport.ListenerSocket;
 import io.varve.transport.ServerFactory;
 import io.varve.transport.ServerSettings;
 import java.net.InetSocketAddress;
@@ -87,7 +88,7 @@ final class PushNode implements NodeFacts, AutoCloseable {
             server = new ServerFactory(
                             loops, ServerSettings.forBatchesUpTo(PushSettings.maxMessageBytes(MAX_BATCH)), cold)
                     .create(
-                            new InetSocketAddress("127.0.0.1", 0),
+                            ListenerSocket.plain(new InetSocketAddress("127.0.0.1", 0)),
                             List.of(transport.service().bindService()))
                     .start();
             network.listening(id, new HostPort("127.0.0.1", server.getPort()));

@@ -16,6 +16,7 @@ import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
 import io.varve.client.VarveException;
 import io.varve.testkit.VarveServer;
+import io.varve.transport.ListenerSocket;
 import io.varve.transport.http.HttpReply;
 import io.varve.transport.http.HttpServer;
 import java.io.IOException;
@@ -281,8 +282,7 @@ class ConsoleActionsIT {
                 <form method=post enctype=text/plain action="%s"><input name='{"names":["kept","' value='"]}'><button>Go</button></form>
                 """.formatted(console, delete));
         try (HttpServer other = HttpServer.start(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                null,
+                ListenerSocket.plain(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
                 (call, body) -> CompletableFuture.completedFuture(page))) {
             for (String host : List.of("127.0.0.1", Browser.REBOUND_HOST)) {
                 browser.open("http://" + host + ":" + other.port());

@@ -50,7 +50,7 @@ public final class CallFailure {
     }
 
     /** The first of this type among a failure and its causes. */
-    public static <T extends Throwable> @Nullable Throwable find(Throwable failure, Class<T> type) {
+    public static @Nullable Throwable find(@Nullable Throwable failure, Class<? extends Throwable> type) {
         int depth = 0;
         for (Throwable t = failure; t != null && depth < CAUSES; t = t.getCause(), depth++) {
             if (type.isInstance(t)) {

@@ -65,11 +65,7 @@ public final class EventLoops implements AutoCloseable {
     }
 
     /** Returns the thread that accepts connections. */
-    public Executor acceptor() {
-        return boss;
-    }
-
-    EventLoopGroup boss() {
+    public EventLoopGroup acceptor() {
         return boss;
     }
 
@@ -94,7 +90,7 @@ public final class EventLoops implements AutoCloseable {
     /** Server sockets that see each connection before anybody reads from it. */
     ChannelFactory<ServerChannel> serverSockets(ListenerSocket at, Consumer<Channel> admitted) {
         return () -> {
-            ServerChannel socket = plainServerSockets().newChannel();
+            ServerChannel socket = nativeTransport ? new EpollServerSocketChannel() : new NioServerSocketChannel();
             AtomicInteger open = new AtomicInteger();
             socket.pipeline().addLast(new ChannelInboundHandlerAdapter() {
                 @Override
@@ -129,10 +125,6 @@ public final class EventLoops implements AutoCloseable {
             budget.release();
         });
         return true;
-    }
-
-    private ChannelFactory<ServerChannel> plainServerSockets() {
-        return () -> nativeTransport ? new EpollServerSocketChannel() : new NioServerSocketChannel();
     }
 
     /** Waits for the threads to end, for a few seconds at most. */

@@ -27,7 +27,6 @@ import org.jspecify.annotations.Nullable;
 final class FrameReader extends ChannelInboundHandlerAdapter {
     private static final int LENGTH_BYTES = 4;
     private static final int SMALL_PIECE = 8 << 10;
-    private static final int TLS_HANDSHAKE = 0x16;
 
     private final FrameLimits limits;
     private final AtomicLong partialBytes; // of all connections
@@ -149,7 +148,7 @@ final class FrameReader extends ChannelInboundHandlerAdapter {
     }
 
     private void readLength(ByteBuf bytes, FrameHandler to) {
-        if (frames == 0 && lengthBytes == 0 && bytes.getUnsignedByte(bytes.readerIndex()) == TLS_HANDSHAKE) {
+        if (frames == 0 && lengthBytes == 0 && bytes.getUnsignedByte(bytes.readerIndex()) == TlsGuard.HANDSHAKE) {
             refuse("the client started a TLS handshake, but this listener is plaintext");
             return;
         }

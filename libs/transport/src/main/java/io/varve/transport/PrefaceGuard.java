@@ -13,7 +13,6 @@ import java.nio.charset.StandardCharsets;
  */
 final class PrefaceGuard extends OpeningGuard {
     private static final byte[] PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
-    private static final int TLS_HANDSHAKE = 0x16;
     private static final int SHOWN_BYTES = 40;
 
     /** Invariant: the first `matched` bytes of the connection are those of the preface, and 0 <= matched < 24. */
@@ -38,7 +37,7 @@ final class PrefaceGuard extends OpeningGuard {
 
     private String describe(ByteBuf bytes) {
         int first = bytes.getUnsignedByte(bytes.readerIndex());
-        if (matched == 0 && first == TLS_HANDSHAKE) {
+        if (matched == 0 && first == TlsGuard.HANDSHAKE) {
             return "the client started a TLS handshake, but this listener is plaintext";
         }
         int shown = Math.min(SHOWN_BYTES, bytes.readableBytes());

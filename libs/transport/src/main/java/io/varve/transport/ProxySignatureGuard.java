@@ -4,6 +4,8 @@ package io.varve.transport;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import java.util.List;
 
@@ -41,11 +43,7 @@ final class ProxySignatureGuard extends OpeningGuard {
     }
 
     private static boolean beginsLike(ByteBuf bytes, byte[] signature) {
-        for (int i = 0; i < Math.min(bytes.readableBytes(), signature.length); i++) {
-            if (bytes.getByte(bytes.readerIndex() + i) != signature[i]) {
-                return false;
-            }
-        }
-        return true;
+        int length = Math.min(bytes.readableBytes(), signature.length);
+        return ByteBufUtil.equals(bytes, bytes.readerIndex(), Unpooled.wrappedBuffer(signature), 0, length);
     }
 }

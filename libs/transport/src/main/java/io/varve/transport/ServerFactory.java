@@ -47,11 +47,6 @@ public final class ServerFactory {
     }
 
     /** A server that is not started yet. {@code start()} throws when the address is taken. */
-    public Server create(SocketAddress address, List<ServerServiceDefinition> services) {
-        return create(ListenerSocket.plain(address), services);
-    }
-
-    /** The same with TLS or a limit. */
     public Server create(ListenerSocket socket, List<ServerServiceDefinition> services) {
         ServerCertificate certificate = socket.certificate();
         NettyServerBuilder builder = builder(socket.address())
@@ -74,11 +69,6 @@ public final class ServerFactory {
     }
 
     /** The same for other nodes, with services that may come later. */
-    public Server create(SocketAddress address, ServiceRegistry services, PeerTls tls) {
-        return create(address, services, tls, ConnectionBudget.unlimited());
-    }
-
-    /** The same for a bounded number of connections. */
     public Server create(SocketAddress address, ServiceRegistry services, PeerTls tls, ConnectionBudget budget) {
         ListenerSocket socket = new ListenerSocket(address, null, new ConnectionLimit(0, budget));
         return builder(address)
@@ -93,7 +83,7 @@ public final class ServerFactory {
 
     private NettyServerBuilder builder(SocketAddress address) {
         return NettyServerBuilder.forAddress(address)
-                .bossEventLoopGroup(loops.boss())
+                .bossEventLoopGroup(loops.acceptor())
                 .workerEventLoopGroup(loops.workers())
                 .directExecutor()
                 .callExecutor(callExecutors())

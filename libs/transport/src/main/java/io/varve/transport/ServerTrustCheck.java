@@ -82,12 +82,8 @@ final class ServerTrustCheck extends X509ExtendedTrustManager {
     }
 
     private static boolean isOfStranger(Throwable failure) {
-        for (Throwable t = failure; t != null; t = t.getCause()) {
-            if (t instanceof CertPathBuilderException || t instanceof CertPathValidatorException) {
-                return true;
-            }
-        }
-        return false;
+        return CallFailure.find(failure, CertPathBuilderException.class) != null
+                || CallFailure.find(failure, CertPathValidatorException.class) != null;
     }
 
     @Override

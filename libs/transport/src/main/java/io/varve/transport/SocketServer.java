@@ -51,7 +51,7 @@ public final class SocketServer implements AutoCloseable {
         SslContext tls = certificate == null ? null : certificate.forFrames();
         ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
         var bound = new ServerBootstrap()
-                .group(loops.boss(), loops.workers())
+                .group(loops.acceptor(), loops.workers())
                 .channelFactory(loops.serverSockets(at, accepted -> {}))
                 .option(ChannelOption.SO_BACKLOG, BACKLOG)
                 .option(ChannelOption.SO_REUSEADDR, true)

@@ -19,11 +19,6 @@ public final class TlsMismatch {
 
     /** Whether it failed because the node answered in the clear. */
     public static boolean isMissingThere(Status status) {
-        for (Throwable cause = status.getCause(); cause != null; cause = cause.getCause()) {
-            if (cause instanceof NotSslRecordException) {
-                return true;
-            }
-        }
-        return false;
+        return CallFailure.find(status.getCause(), NotSslRecordException.class) != null;
     }
 }

@@ -39,7 +39,7 @@ class FrameServerTest {
 
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
     private final EventLoops loops = EventLoops.open("frames", 2);
-    private FrameServer server;
+    private SocketServer server;
     private volatile FrameConnection waiting;
     private volatile boolean isAdmitted;
 
@@ -50,7 +50,7 @@ class FrameServerTest {
         server = serve(Duration.ofSeconds(60));
     }
 
-    private FrameServer serve(Duration frameTimeout) throws IOException {
+    private SocketServer serve(Duration frameTimeout) throws IOException {
         return FrameServer.start(
                 loops,
                 ListenerSocket.plain(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
@@ -169,7 +169,7 @@ class FrameServerTest {
 
     @Test
     void shouldCloseWhoBeginsAFrameAndDoesNotEndIt() throws IOException {
-        try (FrameServer impatient = serve(Duration.ofMillis(50));
+        try (SocketServer impatient = serve(Duration.ofMillis(50));
                 Socket client = connect(impatient)) {
             client.getOutputStream().write(new byte[] {0, 0, 1, 0, 7});
             assertThat(isClosed(client)).isTrue();
@@ -211,7 +211,7 @@ class FrameServerTest {
         }
     }
 
-    private static Socket connect(FrameServer to) throws IOException {
+    private static Socket connect(SocketServer to) throws IOException {
         return new Socket(InetAddress.getLoopbackAddress(), to.port());
     }
 

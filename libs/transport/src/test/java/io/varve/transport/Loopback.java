@@ -50,7 +50,9 @@ final class Loopback implements AutoCloseable {
             throws IOException {
         this.loops = loops;
         this.server = new ServerFactory(loops, settings, executor)
-                .create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), List.of(services))
+                .create(
+                        ListenerSocket.plain(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
+                        List.of(services))
                 .start();
         this.port = server.getPort();
         this.channel =

@@ -74,7 +74,11 @@ class PeerTlsTest {
         ServiceRegistry services = new ServiceRegistry();
         services.add(Loopback.service(TopicServiceGrpc.getListTopicsMethod(), ServerCalls.asyncUnaryCall(handler)));
         server = new ServerFactory(loops, ServerSettings.forBatchesUpTo(Loopback.LIMIT), Runnable::run)
-                .create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), services, tls)
+                .create(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                        services,
+                        tls,
+                        ConnectionBudget.unlimited())
                 .start();
     }
 

@@ -47,7 +47,7 @@ class ProxyProtocolTest {
     private final BlockingQueue<String> clients = new LinkedBlockingQueue<>();
 
     private final Semaphore closed = new Semaphore(0);
-    private @Nullable FrameServer server;
+    private @Nullable SocketServer server;
     private int port;
 
     @AfterEach

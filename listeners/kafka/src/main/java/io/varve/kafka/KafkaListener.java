@@ -67,6 +67,7 @@ import io.varve.transport.EventLoops;
 import io.varve.transport.FrameLimits;
 import io.varve.transport.FrameServer;
 import io.varve.transport.ListenerSocket;
+import io.varve.transport.SocketServer;
 import java.io.IOException;
 import java.time.Duration;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -79,10 +80,10 @@ public final class KafkaListener implements ClientListener {
     private static final long PARTIAL_BYTES_MAX = 32 << 20;
     private static final Duration FRAME_TIMEOUT = Duration.ofSeconds(60);
 
-    private final FrameServer server;
+    private final SocketServer server;
     private final ShareSessions sessions;
 
-    private KafkaListener(FrameServer server, ShareSessions sessions) {
+    private KafkaListener(SocketServer server, ShareSessions sessions) {
         this.server = server;
         this.sessions = sessions;
     }
@@ -110,7 +111,7 @@ public final class KafkaListener implements ClientListener {
         int produceBytesMax = (int) Math.min(
                 KAFKA_FRAME_BYTES,
                 broker.data().budget(MemoryBudget.Kind.PRODUCE).limitBytes());
-        FrameServer server = FrameServer.start(
+        SocketServer server = FrameServer.start(
                 loops,
                 socket,
                 new FrameLimits(

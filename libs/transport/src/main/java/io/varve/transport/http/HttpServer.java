@@ -1,14 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.transport.http;
 
-import io.varve.transport.ConnectionLimit;
 import io.varve.transport.EventLoops;
 import io.varve.transport.ListenerSocket;
-import io.varve.transport.ServerCertificate;
 import io.varve.transport.SocketServer;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Serves HTTP/1.0 and HTTP/1.1 on one event loop. No thread waits for a client, and no client's name is looked up. <i>Thread-safe.</i>
@@ -23,17 +19,11 @@ public final class HttpServer implements AutoCloseable {
     }
 
     /**
-     * Listens from now on, on an event loop of its own, so that it answers however busy the other listeners are.
+     * Listens from now on, within the socket's budget of connections. It has an event loop of its own, so that it answers however busy the other
+     * listeners are.
      *
-     * @param certificate null for no TLS
      * @throws IOException if the address cannot be bound
      */
-    public static HttpServer start(InetSocketAddress bind, @Nullable ServerCertificate certificate, HttpHandler handler)
-            throws IOException {
-        return start(new ListenerSocket(bind, certificate, ConnectionLimit.none()), handler);
-    }
-
-    /** The same within the socket's budget of connections. */
     public static HttpServer start(ListenerSocket socket, HttpHandler handler) throws IOException {
         return start(socket, handler, HttpLimits.DEFAULT.within(socket.limit().budget()));
     }

@@ -7,6 +7,7 @@ import io.varve.broker.listener.ListenerPolicy;
 import io.varve.transport.FrameLimits;
 import io.varve.transport.FrameServer;
 import io.varve.transport.ListenerSocket;
+import io.varve.transport.SocketServer;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -24,7 +25,7 @@ abstract class ConnectionFixture {
     final Apis apis = new Apis();
     TestDataPlane node;
     Socket client;
-    private FrameServer server;
+    private SocketServer server;
 
     void connect(Path path, boolean mustLogIn) throws IOException {
         node = new TestDataPlane(path);
