@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
+import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.schema.RegistryTopic;
@@ -19,6 +20,7 @@ import io.varve.record.ProducedHeader;
 import io.varve.record.Sizes;
 import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
+import io.varve.replication.AppendResult;
 import io.varve.replication.CoordinatorCheck;
 import io.varve.replication.Partition;
 import io.varve.replication.producer.InternalProducers;
@@ -28,6 +30,7 @@ import io.varve.storage.LogId;
 import io.varve.transport.ProduceBatch;
 import java.nio.ByteBuffer;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -186,6 +189,41 @@ public final class Appender implements AutoCloseable {
                 coordinatorCheck,
                 pending.expectedEndOffset);
         source.append(append, topic.codec(), topic.schemaIdCheck());
+    }
+
+    /**
+     * Appends one batch for a unary call. The future has the base offset, or fails with a {@link BrokerException}.
+     *
+     * @param client the application that sent the batch (P57); 0 for that of the caller
+     */
+    CompletableFuture<Long> append(TopicAccess topic, ProduceBatch batch, int client) {
+        CompletableFuture<Long> baseOffset = new CompletableFuture<>();
+        PendingAppend pending = new PendingAppend() {
+            @Override
+            protected void onAppended(AppendResult.Appended result) {
+                baseOffset.complete(result.baseOffset());
+            }
+
+            @Override
+            protected void onFailed(Error error) {
+                baseOffset.completeExceptionally(new BrokerException(error));
+            }
+        };
+        pending.client = client;
+        append(topic, batch, AppendOptions.DEFAULT, pending);
+        return baseOffset;
+    }
+
+    /** As {@link #append(TopicAccess, ProduceBatch, int)}, for a batch that a node has encoded and that all replicas must acknowledge. */
+    public CompletableFuture<Long> commit(
+            TopicAccess topic, int partition, ByteString batch, int timeoutMillis, int client) {
+        ByteBuf bytes = plane.resources().allocator().directBuffer(batch.size(), batch.size());
+        batch.copyTo(bytes.nioBuffer(0, batch.size()));
+        bytes.writerIndex(batch.size());
+        return append(
+                topic,
+                new ProduceBatch(0, topic.id(), partition, Append.ANY_EPOCH, Acks.ACKS_ALL, timeoutMillis, bytes),
+                client);
     }
 
     /** Runs an action, on any thread, once all earlier batches have reached their partitions or failed. */

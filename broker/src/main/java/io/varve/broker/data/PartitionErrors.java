@@ -11,21 +11,17 @@ import io.varve.replication.Append;
 import io.varve.replication.AppendResult;
 import io.varve.replication.OffsetAnswer;
 import io.varve.replication.RejectReason;
-import java.util.EnumMap;
 import java.util.Map;
 
 /** Converts the refusals of partitions to errors of the public API. */
 final class PartitionErrors {
-    private static final Map<RejectReason, ErrorReason> REASONS = reasons();
-    private static final Map<RejectReason, String> HINTS = hints();
-
     /** In an error's metadata: the timestamp for which the batch was refused. */
     static final String TIMESTAMP = "timestampMs";
 
     private PartitionErrors() {}
 
     static ErrorReason reason(RejectReason reason) {
-        return REASONS.getOrDefault(reason, ErrorReason.ERROR_REASON_UNKNOWN_SERVER_ERROR);
+        return ErrorReason.valueOf("ERROR_REASON_" + reason.name());
     }
 
     static Error of(AppendResult.Rejected rejected) {
@@ -72,7 +68,7 @@ final class PartitionErrors {
     }
 
     private static Error error(RejectReason reason, String message, Outcome outcome) {
-        return ErrorReasons.error(reason(reason), message, HINTS.getOrDefault(reason, ""), outcome, Map.of());
+        return ErrorReasons.error(reason(reason), message, hint(reason), outcome, Map.of());
     }
 
     /** For an invalid batch. */
@@ -91,40 +87,27 @@ final class PartitionErrors {
         };
     }
 
-    private static Map<RejectReason, ErrorReason> reasons() {
-        Map<RejectReason, ErrorReason> reasons = new EnumMap<>(RejectReason.class);
-        for (RejectReason reason : RejectReason.values()) {
-            reasons.put(reason, ErrorReason.valueOf("ERROR_REASON_" + reason.name()));
-        }
-        return reasons;
-    }
-
-    private static Map<RejectReason, String> hints() {
-        Map<RejectReason, String> hints = new EnumMap<>(RejectReason.class);
-        String refresh = "refresh the metadata and send the request to the current leader";
-        hints.put(RejectReason.NOT_LEADER_OR_FOLLOWER, refresh);
-        hints.put(RejectReason.FENCED_LEADER_EPOCH, refresh);
-        hints.put(RejectReason.UNKNOWN_LEADER_EPOCH, "try again: this node has not received the new leader epoch yet");
-        hints.put(RejectReason.LEADER_NOT_AVAILABLE, "try again soon");
-        hints.put(RejectReason.INVALID_REQUIRED_ACKS, "use acks=all, or a producer without idempotence");
-        hints.put(
-                RejectReason.INVALID_TIMESTAMP,
-                "correct the producer's clock, or let the leader set the timestamps"
-                        + " (message.timestamp.type=LogAppendTime)");
-        hints.put(RejectReason.UNKNOWN_PRODUCER_ID, "start a new producer epoch once no batches are in flight");
-        hints.put(
-                RejectReason.INVALID_PRODUCER_EPOCH,
-                "the producer's transaction has timed out or was aborted, or a newer instance has fenced it; varve transaction describe ID shows which");
-        hints.put(
-                RejectReason.DISK_FULL,
-                "delete topics, lower their retention, or give the node a larger disk; producers then"
-                        + " resume automatically");
-        hints.put(RejectReason.PRODUCER_FENCED, "close this producer: a newer instance has fenced it");
-        hints.put(RejectReason.TRANSACTION_ABORTABLE, "abort the transaction, and repeat its work");
-        hints.put(RejectReason.KAFKA_STORAGE_ERROR, "check the node's log");
-        hints.put(RejectReason.THROTTLING_QUOTA_EXCEEDED, "try again with fewer batches in flight");
-        hints.put(RejectReason.OFFSET_OUT_OF_RANGE, "read from the beginning or the end of the partition");
-        hints.put(RejectReason.LOG_TRUNCATED, "continue reading from the end offset that the error names");
-        return hints;
+    private static String hint(RejectReason reason) {
+        return switch (reason) {
+            case NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH ->
+                "refresh the metadata and send the request to the current leader";
+            case UNKNOWN_LEADER_EPOCH -> "try again: this node has not received the new leader epoch yet";
+            case LEADER_NOT_AVAILABLE -> "try again soon";
+            case INVALID_REQUIRED_ACKS -> "use acks=all, or a producer without idempotence";
+            case INVALID_TIMESTAMP ->
+                "correct the producer's clock, or let the leader set the timestamps (message.timestamp.type=LogAppendTime)";
+            case UNKNOWN_PRODUCER_ID -> "start a new producer epoch once no batches are in flight";
+            case INVALID_PRODUCER_EPOCH ->
+                "the producer's transaction has timed out or was aborted, or a newer instance has fenced it; varve transaction describe ID shows which";
+            case DISK_FULL ->
+                "delete topics, lower their retention, or give the node a larger disk; producers then resume automatically";
+            case PRODUCER_FENCED -> "close this producer: a newer instance has fenced it";
+            case TRANSACTION_ABORTABLE -> "abort the transaction, and repeat its work";
+            case KAFKA_STORAGE_ERROR -> "check the node's log";
+            case THROTTLING_QUOTA_EXCEEDED -> "try again with fewer batches in flight";
+            case OFFSET_OUT_OF_RANGE -> "read from the beginning or the end of the partition";
+            case LOG_TRUNCATED -> "continue reading from the end offset that the error names";
+            default -> "";
+        };
     }
 }

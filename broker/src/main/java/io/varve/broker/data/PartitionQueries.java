@@ -142,6 +142,11 @@ public final class PartitionQueries {
                         ListOffsetsResponse.newBuilder().addAllResults(results).build());
     }
 
+    /** Begins a query for {@link #find}, which still needs its position. */
+    public static OffsetQuery.Builder query(String topic, int partition) {
+        return OffsetQuery.newBuilder().setTopic(topic).setPartition(partition);
+    }
+
     /** Asks the leader of each partition, without an ACL check. The future has one result per query, and never fails. */
     public CompletableFuture<List<OffsetResult>> find(List<OffsetQuery> queries, Duration timeout) {
         return router.scatter(

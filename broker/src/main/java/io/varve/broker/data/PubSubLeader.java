@@ -2,7 +2,6 @@
 package io.varve.broker.data;
 
 import com.google.protobuf.ByteString;
-import io.netty.buffer.ByteBuf;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.security.Caller;
@@ -12,12 +11,7 @@ import io.varve.proto.internal.v1.ForwardConsumeResponse;
 import io.varve.proto.internal.v1.ForwardPublishRequest;
 import io.varve.proto.internal.v1.ForwardPublishResponse;
 import io.varve.proto.internal.v1.PublishedBatch;
-import io.varve.proto.v1.Acks;
-import io.varve.proto.v1.Error;
 import io.varve.proto.v1.PublishResult;
-import io.varve.replication.Append;
-import io.varve.replication.AppendResult;
-import io.varve.transport.ProduceBatch;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,50 +42,18 @@ public final class PubSubLeader {
             TopicAccess topic = requireId(appender.topic(request.getTopic()), request.getTopicId());
             List<CompletableFuture<PublishResult>> results = new ArrayList<>();
             for (PublishedBatch batch : request.getBatchesList()) {
-                int size = batch.getBatch().size();
-                ByteBuf bytes = plane.resources().allocator().directBuffer(size, size);
-                batch.getBatch().copyTo(bytes.nioBuffer(0, size));
-                bytes.writerIndex(size);
-                PendingBatch pending = new PendingBatch(batch.getPartition(), request.getClient());
-                appender.append(
-                        topic,
-                        new ProduceBatch(
-                                0,
-                                topic.id(),
-                                batch.getPartition(),
-                                Append.ANY_EPOCH,
-                                Acks.ACKS_ALL,
-                                timeoutMillis,
-                                bytes),
-                        AppendOptions.DEFAULT,
-                        pending);
-                results.add(pending.result);
+                var result = PublishResult.newBuilder().setPartition(batch.getPartition());
+                results.add(appender.commit(
+                                topic, batch.getPartition(), batch.getBatch(), timeoutMillis, request.getClient())
+                        .thenApply(result::setOffset)
+                        .exceptionally(failure -> result.setOffset(-1).setError(BrokerException.errorOf(failure)))
+                        .thenApply(PublishResult.Builder::build));
             }
             return Futures.all(results)
                     .thenApply(all -> ForwardPublishResponse.newBuilder()
                             .addAllResults(all)
                             .setThrottleMs(appender.throttleMillis())
                             .build());
-        }
-    }
-
-    private static final class PendingBatch extends PendingAppend {
-        private final CompletableFuture<PublishResult> result = new CompletableFuture<>();
-        private final PublishResult.Builder answer;
-
-        PendingBatch(int number, int client) {
-            this.answer = PublishResult.newBuilder().setPartition(number);
-            this.client = client;
-        }
-
-        @Override
-        protected void onAppended(AppendResult.Appended appended) {
-            result.complete(answer.setOffset(appended.baseOffset()).build());
-        }
-
-        @Override
-        protected void onFailed(Error error) {
-            result.complete(answer.setOffset(-1).setError(error).build());
         }
     }
 

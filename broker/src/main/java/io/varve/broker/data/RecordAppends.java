@@ -27,7 +27,6 @@ import io.varve.record.RecordHeader;
 import io.varve.record.RecordLabel;
 import io.varve.record.Sizes;
 import io.varve.replication.Append;
-import io.varve.replication.AppendResult;
 import io.varve.replication.Partition;
 import io.varve.transport.ProduceBatch;
 import java.nio.ByteBuffer;
@@ -162,7 +161,7 @@ public final class RecordAppends {
     }
 
     /** A unary call has no stream that the node could stop reading. */
-    static void refuseWhileThrottled(Caller caller, int throttleMillis) {
+    public static void refuseWhileThrottled(Caller caller, int throttleMillis) {
         if (throttleMillis > 0) {
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
@@ -240,68 +239,41 @@ public final class RecordAppends {
         ProduceBatch.Terms terms = conditional == null
                 ? ProduceBatch.Terms.NONE
                 : new ProduceBatch.Terms("", conditional.getExpectedEndOffset());
-        PendingCall pending = new PendingCall(appender, number, request);
-        appender.append(
-                topic,
-                new ProduceBatch(0, topic.id(), number, Append.ANY_EPOCH, acks, timeoutMillis, terms, bytes),
-                AppendOptions.DEFAULT,
-                pending);
+        CompletableFuture<Long> appended = appender.append(
+                topic, new ProduceBatch(0, topic.id(), number, Append.ANY_EPOCH, acks, timeoutMillis, terms, bytes), 0);
         if (acks == Acks.ACKS_NONE) {
             // A batch that waits for the schema registry must not be overtaken by the next call.
-            appender.afterSubmitted(() -> pending.respond(-1));
+            appender.afterSubmitted(() -> appended.complete(-1L));
         }
-        return pending.response;
+        // Only a refused timestamp needs the records again, so others do not stay on the heap.
+        boolean isTimed = request.getRecordsList().stream().anyMatch(NewRecord::hasTimestampMs);
+        AppendRequest kept = isTimed ? request : AppendRequest.getDefaultInstance();
+        return appended.handle((baseOffset, failure) -> {
+            if (failure != null) {
+                throw new BrokerException(withRecord(kept, BrokerException.errorOf(failure)));
+            }
+            return AppendResponse.newBuilder()
+                    .setPartition(number)
+                    .setBaseOffset(acks == Acks.ACKS_NONE ? -1 : baseOffset)
+                    .setThrottleMs(appender.throttleMillis())
+                    .build();
+        });
     }
 
-    private static final class PendingCall extends PendingAppend {
-        private final CompletableFuture<AppendResponse> response = new CompletableFuture<>();
-        private final Appender source;
-        private final int number;
-        private final AppendRequest request;
-        private final boolean isSilent;
-
-        PendingCall(Appender source, int number, AppendRequest request) {
-            this.source = source;
-            this.number = number;
-            this.isSilent = request.getAcks() == Acks.ACKS_NONE;
-            // Only a refused timestamp needs the records again, so others do not stay on the heap.
-            boolean isTimed = request.getRecordsList().stream().anyMatch(NewRecord::hasTimestampMs);
-            this.request = isTimed ? request : AppendRequest.getDefaultInstance();
-        }
-
-        void respond(long baseOffset) {
-            response.complete(AppendResponse.newBuilder()
-                    .setPartition(number)
-                    .setBaseOffset(baseOffset)
-                    .setThrottleMs(source.throttleMillis())
-                    .build());
-        }
-
-        @Override
-        protected void onAppended(AppendResult.Appended result) {
-            respond(isSilent ? -1 : result.baseOffset());
-        }
-
-        @Override
-        protected void onFailed(Error error) {
-            response.completeExceptionally(new BrokerException(withRecord(error)));
-        }
-
-        /** Names the record whose timestamp the partition refused. */
-        private Error withRecord(Error error) {
-            String refused = error.getMetadataOrDefault(PartitionErrors.TIMESTAMP, "");
-            for (int i = 0; i < request.getRecordsCount(); i++) {
-                NewRecord record = request.getRecords(i);
-                if (record.hasTimestampMs()
-                        && Long.toString(record.getTimestampMs()).equals(refused)) {
-                    return error.toBuilder()
-                            .setMessage(error.getMessage() + "; the timestamp is that of " + label(request, i))
-                            .putMetadata(RECORD, Integer.toString(i))
-                            .build();
-                }
+    /** Names the record whose timestamp the partition refused. */
+    private static Error withRecord(AppendRequest request, Error error) {
+        String refused = error.getMetadataOrDefault(PartitionErrors.TIMESTAMP, "");
+        for (int i = 0; i < request.getRecordsCount(); i++) {
+            NewRecord record = request.getRecords(i);
+            if (record.hasTimestampMs()
+                    && Long.toString(record.getTimestampMs()).equals(refused)) {
+                return error.toBuilder()
+                        .setMessage(error.getMessage() + "; the timestamp is that of " + label(request, i))
+                        .putMetadata(RECORD, Integer.toString(i))
+                        .build();
             }
-            return error;
         }
+        return error;
     }
 
     private ByteBuffer encode(AppendRequest request, Partition partition) {

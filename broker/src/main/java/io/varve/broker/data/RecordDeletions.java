@@ -68,9 +68,7 @@ public final class RecordDeletions {
                     ErrorReason.ERROR_REASON_INVALID_TOPIC_EXCEPTION,
                     "partition " + partition.name() + " belongs to an internal topic, whose records cannot be deleted");
         }
-        RegistryTopic.removalRefusal(plane.lookup.topic(item.getTopic())).ifPresent(refusal -> {
-            throw new BrokerException(refusal);
-        });
+        RegistryTopic.removalRefusal(plane.lookup.topic(item.getTopic())).ifPresent(BrokerException::throwIfSet);
         if (item.getBeforeOffset() < Partition.HIGH_WATERMARK) {
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_INVALID_REQUEST,

@@ -70,18 +70,10 @@ public final class ResetPositions {
     private List<OffsetQuery> queries() {
         List<OffsetQuery> queries = new ArrayList<>();
         for (OffsetReset reset : wanted) {
-            OffsetQuery at = OffsetQuery.newBuilder()
-                    .setTopic(reset.getTopic())
-                    .setPartition(reset.getPartition())
-                    .build();
-            queries.add(at.toBuilder().setBeginning(true).build());
-            queries.add(at.toBuilder().setEnd(true).build());
-            queries.add(
-                    reset.hasTimestampMs()
-                            ? at.toBuilder()
-                                    .setTimestampMs(reset.getTimestampMs())
-                                    .build()
-                            : at.toBuilder().setEnd(true).build());
+            var at = PartitionQueries.query(reset.getTopic(), reset.getPartition());
+            queries.add(at.setBeginning(true).build());
+            queries.add(at.setEnd(true).build());
+            queries.add((reset.hasTimestampMs() ? at.setTimestampMs(reset.getTimestampMs()) : at).build());
         }
         return queries;
     }

@@ -122,7 +122,7 @@ public final class Diagnostics {
         return snapshot()
                 .thenCombine(
                         notices(caller),
-                        (cluster, notices) -> health(cluster, notices, caller).toBuilder()
+                        (cluster, notices) -> health(cluster, notices).toBuilder()
                                 .addAllAddresses(
                                         addresses(cluster, caller.origin().listener()))
                                 .build());
@@ -141,7 +141,7 @@ public final class Diagnostics {
                 .thenCompose(singleCopies -> snapshot.thenCombineAsync(
                         copies,
                         (cluster, found) -> ProtectionCheck.describe(
-                                caller, cluster.image(), health(cluster, List.of(), caller), found, singleCopies),
+                                caller, cluster.image(), health(cluster, List.of()), found, singleCopies),
                         context.calls()));
     }
 
@@ -185,7 +185,7 @@ public final class Diagnostics {
         return Stream.concat(first.stream(), second.stream()).toList();
     }
 
-    private DescribeClusterResponse health(ClusterSnapshot cluster, List<ClusterProblem> notices, Caller caller) {
+    private DescribeClusterResponse health(ClusterSnapshot cluster, List<ClusterProblem> notices) {
         return new HealthCheck(cluster, fenced)
                 .describe(Uuids.toText(context.node().clusterId())).toBuilder()
                         .addAllNotices(notices)
@@ -240,9 +240,9 @@ public final class Diagnostics {
                 .thenCombine(
                         notices(caller),
                         (cluster, notices) -> request.getNodeId() == 0
-                                ? new Explanations(cluster, fenced).ofCluster(health(cluster, notices, caller))
+                                ? new Explanations(cluster, fenced).ofCluster(health(cluster, notices))
                                 : new Explanations(cluster, fenced)
-                                        .ofNode(request.getNodeId(), health(cluster, notices, caller)));
+                                        .ofNode(request.getNodeId(), health(cluster, notices)));
     }
 
     private static ExplainResponse merged(ExplainResponse explained, ExplainResponse more) {

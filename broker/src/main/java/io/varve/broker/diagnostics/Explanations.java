@@ -27,7 +27,6 @@ import io.varve.proto.v1.ReplicaState;
 import io.varve.record.Sizes;
 import io.varve.replication.leader.LeaderSettings.Steadiness;
 import io.varve.storage.Durability;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -169,7 +168,7 @@ final class Explanations {
                 .flatMap(leader -> cluster.survey().report(leader).getProblemsList().stream())
                 .filter(NodeProblems::isExhaustedBudget)
                 .forEach(notices::add);
-        List<ClusterProblem> memory = MemoryProblems.of(
+        List<ClusterProblem> memory = NodeProblems.memory(
                 cluster, node -> all.stream().anyMatch(p -> p.replicas().contains(node)));
 
         Stream<ClusterProblem> fullNodes = Stream.concat(
@@ -250,7 +249,7 @@ final class Explanations {
                         + (p.hasLeader()
                                 ? "its leader, node " + p.leader() + ", " + missingState()
                                 : "it has no leader: " + WaitReasons.forLeader(image, p)),
-                since(p.replicas()),
+                fenced.longestMillis(p.replicas()),
                 1,
                 cluster.isStale() ? NextSteps.whileStale(cluster) : NextSteps.forOfflinePartition(cluster, topic, p));
     }
@@ -277,7 +276,7 @@ final class Explanations {
                                 ? ", and needs " + p.effectiveMinIsr() + " for writes with acks=all, which are blocked"
                                 : " and should have " + (inSync + missing.size()))
                         + ": " + lags.stream().map(Lag::cause).collect(Collectors.joining("; ")),
-                Math.max(since(missing), behindMillis(missing, seen)),
+                Math.max(fenced.longestMillis(missing), behindMillis(missing, seen)),
                 1,
                 steps.isEmpty() ? "no action is needed while it makes progress: " + watch(label) : steps);
     }
@@ -402,13 +401,5 @@ final class Explanations {
                 UNKNOWN,
                 1,
                 "`varve reassign status " + topic.name() + "` shows the progress");
-    }
-
-    private long since(Collection<Integer> nodes) {
-        return nodes.stream()
-                .flatMap(node -> fenced.of(node).stream())
-                .mapToLong(Duration::toMillis)
-                .max()
-                .orElse(UNKNOWN);
     }
 }

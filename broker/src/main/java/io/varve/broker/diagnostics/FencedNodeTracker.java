@@ -3,10 +3,11 @@ package io.varve.broker.diagnostics;
 
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.MetadataImage;
-import java.time.Duration;
+import java.util.Collection;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -33,9 +34,13 @@ final class FencedNodeTracker {
         }
     }
 
-    /** How long the node has been fenced, or empty if it is not. */
-    Optional<Duration> of(int nodeId) {
-        return Optional.ofNullable(sinceNanos.get(nodeId))
-                .map(since -> Duration.ofNanos(nanoClock.getAsLong() - since));
+    /** Returns the longest time for which one of these nodes has been fenced, or -1 if none is. */
+    long longestMillis(Collection<Integer> nodes) {
+        return nodes.stream()
+                .map(sinceNanos::get)
+                .filter(Objects::nonNull)
+                .mapToLong(since -> TimeUnit.NANOSECONDS.toMillis(nanoClock.getAsLong() - since))
+                .max()
+                .orElse(-1);
     }
 }

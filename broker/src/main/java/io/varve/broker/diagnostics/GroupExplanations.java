@@ -31,9 +31,7 @@ final class GroupExplanations {
 
     /** @param group must include the lag of its offsets */
     static ExplainResponse of(GroupDescription group, MetadataImage image) {
-        if (group.hasError()) {
-            throw new BrokerException(group.getError());
-        }
+        BrokerException.throwIfSet(group.getError());
         long lag = group.getOffsetsList().stream()
                 .mapToLong(GroupOffset::getLag)
                 .filter(records -> records > 0)

@@ -28,7 +28,6 @@ import io.varve.proto.v1.QuorumMember;
 import io.varve.proto.v1.QuorumMemberState;
 import io.varve.proto.v1.QuorumRole;
 import io.varve.proto.v1.QuorumSummary;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -101,7 +100,7 @@ final class HealthCheck {
                 .filter(broker -> broker.fenced() || !cluster.reachesNoPeer())
                 .forEach(this::nodeProblem);
         survey.reports().forEach((node, report) -> diskProblem(node, report.getDisk()));
-        MemoryProblems.of(cluster, node -> true).forEach(this::add);
+        NodeProblems.memory(cluster, node -> true).forEach(this::add);
         answer.addAllNotices(NodeProblems.refusals(cluster));
         answer.getAliveNodesList().forEach(this::linkProblem);
         answer.getAliveNodesList().stream()
@@ -262,7 +261,7 @@ final class HealthCheck {
                     + " (" + error + ")";
             next = NextSteps.forSilentNode(id, error);
         }
-        long sinceMs = fenced.of(id).map(Duration::toMillis).orElse(UNKNOWN);
+        long sinceMs = fenced.longestMillis(List.of(id));
         add(reason, "broker=" + id, "node " + id + what, sinceMs, replicasOfFenced.getOrDefault(id, 0), next);
     }
 
@@ -336,11 +335,7 @@ final class HealthCheck {
     }
 
     private void partitionProblems() {
-        long since = missingInSync.stream()
-                .flatMap(node -> fenced.of(node).stream())
-                .mapToLong(Duration::toMillis)
-                .max()
-                .orElse(UNKNOWN);
+        long since = fenced.longestMillis(missingInSync);
         if (counts.getOffline() > 0) {
             add(
                     HealthReason.LEADER_NOT_AVAILABLE,

@@ -207,9 +207,7 @@ record MqttDiagnostics(
     private CompletableFuture<List<Backlog>> ages(List<MqttBacklog> backlogs, Duration timeout) {
         List<OffsetQuery> queries = backlogs.stream()
                 .limit(ASKED_PARTITIONS_MAX)
-                .map(backlog -> OffsetQuery.newBuilder()
-                        .setTopic(backlog.getTopic())
-                        .setPartition(backlog.getPartition())
+                .map(backlog -> PartitionQueries.query(backlog.getTopic(), backlog.getPartition())
                         .setOffset(backlog.getOldestOffset())
                         .build())
                 .toList();

@@ -8,6 +8,8 @@ import io.varve.proto.internal.v1.InspectDiskResponse;
 import io.varve.proto.v1.ClusterProblem;
 import java.util.List;
 import java.util.Set;
+import java.util.function.IntPredicate;
+import java.util.stream.Stream;
 
 /** Turns the warnings of a node that still serves into problems and notices of the cluster. */
 public final class NodeProblems {
@@ -62,12 +64,25 @@ public final class NodeProblems {
 
     /** Returns what the nodes have recently refused at their limits, and their other notices. */
     static List<ClusterProblem> refusals(ClusterSnapshot cluster) {
-        return cluster.survey().reports().keySet().stream()
-                .sorted()
-                .flatMap(node -> cluster.survey().report(node).getRefusalsList().stream())
+        return reports(cluster, _ -> true)
+                .flatMap(report -> report.getRefusalsList().stream())
                 // Release 0.6.0 sends this one, which names topics that the caller may not see.
                 .filter(notice -> !HealthReason.EXPIRED_ON_ARRIVAL.matches(notice))
                 .toList();
+    }
+
+    /** Returns the lack of memory that these nodes report. */
+    static List<ClusterProblem> memory(ClusterSnapshot cluster, IntPredicate nodes) {
+        return reports(cluster, nodes)
+                .flatMap(report -> report.getMemoryProblemsList().stream())
+                .toList();
+    }
+
+    private static Stream<InspectDiskResponse> reports(ClusterSnapshot cluster, IntPredicate nodes) {
+        return cluster.survey().reports().keySet().stream()
+                .filter(nodes::test)
+                .sorted()
+                .map(cluster.survey()::report);
     }
 
     static boolean isExhaustedBudget(ClusterProblem problem) {

@@ -17,7 +17,6 @@ import io.varve.proto.v1.GroupDescription;
 import io.varve.proto.v1.Isolation;
 import io.varve.proto.v1.ListOpenTransactionsRequest;
 import io.varve.proto.v1.ListTransactionsRequest;
-import io.varve.proto.v1.OffsetQuery;
 import io.varve.proto.v1.OffsetResult;
 import io.varve.proto.v1.OpenTransaction;
 import io.varve.proto.v1.Operation;
@@ -126,9 +125,7 @@ final class TransactionExplanations {
     private CompletableFuture<List<OffsetResult>> ends(String topic, List<Integer> partitions, Isolation isolation) {
         return offsets.find(
                 partitions.stream()
-                        .map(partition -> OffsetQuery.newBuilder()
-                                .setTopic(topic)
-                                .setPartition(partition)
+                        .map(partition -> PartitionQueries.query(topic, partition)
                                 .setEnd(true)
                                 .setIsolation(isolation)
                                 .build())

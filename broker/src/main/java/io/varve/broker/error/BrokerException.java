@@ -13,6 +13,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,6 +41,13 @@ public final class BrokerException extends RuntimeException {
 
     public Error error() {
         return error;
+    }
+
+    /** Throws the error of a result. It is null or, in a message that has none, empty if the result is a success. */
+    public static void throwIfSet(@Nullable Error error) {
+        if (error != null && !error.equals(Error.getDefaultInstance())) {
+            throw new BrokerException(error);
+        }
     }
 
     /** Returns the error to report for any failure. An unexpected one is logged under an id that the error contains. */

@@ -165,17 +165,13 @@ public final class PartitionLogs implements DataLogs {
     }
 
     private static void report(AppendResult result, Appending appending) {
-        if (result instanceof AppendResult.Appended appended) {
-            appending.onAppended(appended.baseOffset());
-        } else if (result instanceof AppendResult.Indeterminate unknown) {
-            appending.onFailed(unknown.message());
-        } else if (result instanceof AppendResult.Rejected rejected) {
-            if (rejected.reason() == RejectReason.INVALID_TIMESTAMP
-                    || rejected.reason() == RejectReason.POLICY_VIOLATION) {
-                appending.onRefused(rejected.message());
-            } else {
-                appending.onFailed(rejected.message());
-            }
+        switch (result) {
+            case AppendResult.Appended appended -> appending.onAppended(appended.baseOffset());
+            case AppendResult.Indeterminate unknown -> appending.onFailed(unknown.message());
+            case AppendResult.Rejected rejected
+            when rejected.reason() == RejectReason.INVALID_TIMESTAMP
+                    || rejected.reason() == RejectReason.POLICY_VIOLATION -> appending.onRefused(rejected.message());
+            case AppendResult.Rejected rejected -> appending.onFailed(rejected.message());
         }
     }
 

@@ -4,6 +4,7 @@ package io.varve.broker.pubsub;
 import io.varve.broker.admin.AutoTopicCreator;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.PubSubLeader;
+import io.varve.broker.data.ReadTurns;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.group.GroupOperations;

@@ -97,9 +97,7 @@ final class CorePort implements QueuePort {
         if (acceptsLowerOffset && result.getError().getReason() == ErrorReason.ERROR_REASON_KAFKA_STORAGE_ERROR) {
             return logStartOffset();
         }
-        if (result.hasError()) {
-            throw new BrokerException(result.getError());
-        }
+        BrokerException.throwIfSet(result.getError());
         return result.getOffset();
     }
 

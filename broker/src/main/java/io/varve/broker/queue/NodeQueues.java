@@ -5,7 +5,7 @@ import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.PartitionLookup;
 import io.varve.broker.data.SkippedOffsets;
 import io.varve.broker.error.BrokerException;
-import io.varve.broker.queue.admin.OpenCores;
+import io.varve.broker.queue.admin.QueueLeaderCalls;
 import io.varve.broker.queue.dead.DeadLetterWriter;
 import io.varve.broker.queue.state.QueueStateCalls;
 import io.varve.broker.security.ClientText;
@@ -122,8 +122,8 @@ public final class NodeQueues implements AutoCloseable {
         return (int) Math.max(1, Math.min(runtime.availableProcessors(), runtime.maxMemory() / HEAP_PER_SCAN_THREAD));
     }
 
-    public OpenCores cores() {
-        return new LocalCores(loop, cores);
+    public QueueLeaderCalls cores() {
+        return new QueueLeaderCalls(loop, cores);
     }
 
     public QueueStateCalls states() {

@@ -192,8 +192,8 @@ class HealthCheckTest {
         become(whole());
         become(whole().node(2, true));
 
-        assertThat(absences.of(2)).hasValueSatisfying(away -> assertThat(away).isZero());
-        assertThat(absences.of(1)).isEmpty();
+        assertThat(absences.longestMillis(List.of(2))).isZero();
+        assertThat(absences.longestMillis(List.of(1))).isEqualTo(-1);
     }
 
     @Test

@@ -134,9 +134,7 @@ record RouteAdmin(AdminContext context, PartitionQueries offsets, AuditLog audit
     /** Returns the last stable offsets, since devices read only committed records (T16). */
     private CompletableFuture<List<Long>> endOffsets(Caller caller, TopicImage topic) {
         List<OffsetQuery> queries = IntStream.range(0, topic.partitions().size())
-                .mapToObj(partition -> OffsetQuery.newBuilder()
-                        .setTopic(topic.name())
-                        .setPartition(partition)
+                .mapToObj(partition -> PartitionQueries.query(topic.name(), partition)
                         .setEnd(true)
                         .setIsolation(Isolation.ISOLATION_READ_COMMITTED)
                         .build())

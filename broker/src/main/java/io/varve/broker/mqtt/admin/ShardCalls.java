@@ -37,9 +37,7 @@ record ShardCalls(AdminContext context, MqttAdmin.Shards shards) {
             ShardAdminResponse response,
             @Nullable Error error) {
         ShardAdminResponse orThrow() {
-            if (error != null) {
-                throw new BrokerException(error);
-            }
+            BrokerException.throwIfSet(error);
             return response;
         }
     }

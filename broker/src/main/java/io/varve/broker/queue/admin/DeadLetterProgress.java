@@ -64,11 +64,7 @@ record DeadLetterProgress(long offset, long keptOffset) {
     }
 
     private static List<CommittedOffset> requireAll(List<CommittedOffset> offsets) {
-        for (CommittedOffset one : offsets) {
-            if (one.hasError()) {
-                throw new BrokerException(one.getError());
-            }
-        }
+        offsets.forEach(one -> BrokerException.throwIfSet(one.getError()));
         return offsets;
     }
 }

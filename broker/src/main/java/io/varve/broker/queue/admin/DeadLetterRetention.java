@@ -2,6 +2,7 @@
 package io.varve.broker.queue.admin;
 
 import io.varve.broker.data.DataPlane;
+import io.varve.broker.data.PartitionQueries;
 import io.varve.broker.data.ReadSession;
 import io.varve.broker.data.RecordDeletions;
 import io.varve.broker.error.BrokerException;
@@ -76,7 +77,7 @@ final class DeadLetterRetention {
             return CompletableFuture.completedFuture(null);
         }
         Caller node = Caller.cluster();
-        var query = QueueCluster.query(topic.name(), partition);
+        var query = PartitionQueries.query(topic.name(), partition);
         return cluster.findAll(
                         node,
                         List.of(
@@ -139,10 +140,7 @@ final class DeadLetterRetention {
                         .setBeforeOffset(beforeOffset));
         return new RecordDeletions(data)
                 .delete(request.build(), Caller.DEFAULT_TIMEOUT)
-                .thenAccept(response -> {
-                    if (response.getResults(0).hasError()) {
-                        throw new BrokerException(response.getResults(0).getError());
-                    }
-                });
+                .thenAccept(response ->
+                        BrokerException.throwIfSet(response.getResults(0).getError()));
     }
 }

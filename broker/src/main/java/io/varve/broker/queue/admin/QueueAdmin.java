@@ -67,12 +67,11 @@ public final class QueueAdmin {
     public QueueAdmin(
             AdminContext context,
             QueueStateCalls states,
-            OpenCores cores,
+            QueueLeaderCalls cores,
             AdminOperations admin,
             GroupOperations groups,
             DataPlane data) {
-        this.cluster =
-                new QueueCluster(context, states, new QueueLeaderCalls(cores), groups, data.queries(), data.router());
+        this.cluster = new QueueCluster(context, states, cores, groups, data.queries(), data.router());
         this.configs = admin.groupConfigs();
         this.data = data;
         this.creation = new QueueCreation(cluster, admin);

@@ -138,17 +138,9 @@ record QueueCluster(
         return retrying(
                 caller,
                 () -> offsets.find(queries, queryTimeout(caller)).thenApply(found -> {
-                    for (OffsetResult one : found) {
-                        if (one.hasError()) {
-                            throw new BrokerException(one.getError());
-                        }
-                    }
+                    found.forEach(one -> BrokerException.throwIfSet(one.getError()));
                     return found;
                 }));
-    }
-
-    static OffsetQuery.Builder query(String topic, int partition) {
-        return OffsetQuery.newBuilder().setTopic(topic).setPartition(partition);
     }
 
     /** Repeats an idempotent step for a short time while it fails with a retriable error. The future completes on a call thread. */

@@ -228,11 +228,8 @@ final class QueueCreation {
                 .alterTopicConfigs(
                         node,
                         AlterTopicConfigsRequest.newBuilder().addChanges(change).build())
-                .thenAccept(response -> {
-                    if (response.getResults(0).hasError()) {
-                        throw new BrokerException(response.getResults(0).getError());
-                    }
-                });
+                .thenAccept(response ->
+                        BrokerException.throwIfSet(response.getResults(0).getError()));
     }
 
     /** The future has false if the topic exists. No default of the cluster lets the topic delete dead letters that wait (Q26). */
@@ -286,9 +283,7 @@ final class QueueCreation {
 
     /** A queue that could not be opened must leave no configs and no dead-letter topic behind. */
     private void requireBatchLimit() {
-        cluster.states().batchLimitRefusal().ifPresent(refusal -> {
-            throw new BrokerException(refusal);
-        });
+        cluster.states().batchLimitRefusal().ifPresent(BrokerException::throwIfSet);
     }
 
     private static BrokerException exists(String queue) {

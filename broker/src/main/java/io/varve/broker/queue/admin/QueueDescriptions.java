@@ -2,6 +2,7 @@
 package io.varve.broker.queue.admin;
 
 import com.google.protobuf.ByteString;
+import io.varve.broker.data.PartitionQueries;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.broker.peer.LeaderRouter;
@@ -146,7 +147,7 @@ record QueueDescriptions(QueueCluster cluster) {
             if (caller.seesTopic(topic.name())) {
                 for (PartitionImage partition : topic.partitions()) {
                     all.add(asStored(topic, partition, known));
-                    var query = QueueCluster.query(topic.name(), partition.partition());
+                    var query = PartitionQueries.query(topic.name(), partition.partition());
                     queries.add(query.setBeginning(true).build());
                     // The lag includes the records behind an open transaction.
                     queries.add(query.setEnd(true)
@@ -280,7 +281,7 @@ record QueueDescriptions(QueueCluster cluster) {
             Caller caller, List<QueuePartitionDescription.Builder> all) {
         var lagging = all.stream().filter(one -> one.getLag() > 0).toList();
         List<OffsetQuery> queries = lagging.stream()
-                .map(one -> QueueCluster.query(one.getTopic(), one.getPartition())
+                .map(one -> PartitionQueries.query(one.getTopic(), one.getPartition())
                         .setOffset(Math.max(one.getFirstUnfinishedOffset(), one.getLogStartOffset()))
                         .build())
                 .toList();

@@ -114,9 +114,7 @@ record QueueExports(QueueCluster cluster, Caller caller) {
         DataLoss notice = topic.dataLoss().get(partition.partition());
         long noticed = notice == null ? Long.MAX_VALUE : notice.loss().firstOffsetAtRisk();
         return cluster.context().nodes().partition(topic.id(), partition).thenApply(answer -> {
-            if (answer.hasError()) {
-                throw new BrokerException(answer.getError());
-            }
+            BrokerException.throwIfSet(answer.getError());
             return Math.min(noticed, endOfEpoch(answer.getView(), checkedEpoch));
         });
     }

@@ -2,9 +2,12 @@
 package io.varve.broker.queue.admin;
 
 import io.varve.broker.error.BrokerException;
+import io.varve.coordinator.core.Reply;
+import io.varve.loop.Loop;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.AdministerQueueLeaderRequest;
 import io.varve.proto.internal.v1.AdministerQueueLeaderResponse;
+import io.varve.proto.internal.v1.RedriveOffsets;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.QueueCounts;
@@ -14,29 +17,34 @@ import io.varve.proto.v1.QueueStall;
 import io.varve.proto.v1.QueueTotals;
 import io.varve.queue.core.QueuePartition;
 import io.varve.queue.core.QueueStatus;
+import io.varve.queue.leader.LeaderCores;
 import io.varve.queue.state.StateMessages;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Serves the leader's part of administrative calls, for this node and for others. It checks no ACLs, and never blocks. <i>Thread-safe.</i> */
-public record QueueLeaderCalls(OpenCores cores) {
+public record QueueLeaderCalls(Loop loop, LeaderCores cores) {
+    /** Returns the status of the selected cores that this node has open. */
+    public CompletableFuture<Map<QueuePartition, QueueStatus>> statuses(Predicate<QueuePartition> selected) {
+        return CompletableFuture.supplyAsync(() -> cores.statuses(selected), loop::post);
+    }
+
     /** The future fails with a {@link BrokerException}. */
     public CompletableFuture<AdministerQueueLeaderResponse> administer(AdministerQueueLeaderRequest request) {
         var response = AdministerQueueLeaderResponse.newBuilder();
         CompletableFuture<Void> done = switch (request.getOperationCase()) {
             case DESCRIBE ->
-                cores.statuses(partition -> partition.queue().equals(request.getDescribe()))
+                statuses(partition -> partition.queue().equals(request.getDescribe()))
                         .thenAccept(open -> open.forEach(
                                 (partition, status) -> response.addPartitions(describe(partition, status))));
             case CLOSE ->
-                cores.closeUnused(request.getClose().getKeysList().stream()
+                closeUnused(request.getClose().getKeysList().stream()
                         .map(StateMessages::partition)
                         .collect(Collectors.toSet())::contains);
-            case REDRIVE ->
-                cores.redrive(
-                                StateMessages.partition(request.getRedrive().getKey()),
-                                request.getRedrive().getOffsetsList())
-                        .thenAccept(response::addAllGoneOffsets);
+            case REDRIVE -> redrive(request.getRedrive()).thenAccept(response::addAllGoneOffsets);
             case OPERATION_NOT_SET ->
                 CompletableFuture.failedFuture(new BrokerException(
                         ErrorReason.ERROR_REASON_UNSUPPORTED_VERSION,
@@ -44,6 +52,21 @@ public record QueueLeaderCalls(OpenCores cores) {
                         "upgrade all nodes"));
         };
         return done.thenApply(any -> response.build());
+    }
+
+    /** If one of the cores has workers or locks, it closes none and fails with NON_EMPTY_GROUP (Q21). */
+    public CompletableFuture<Void> closeUnused(Predicate<QueuePartition> selected) {
+        return CompletableFuture.runAsync(() -> BrokerException.throwIfSet(cores.closeUnused(selected)), loop::post);
+    }
+
+    /** Opens the core if necessary, and makes the records available again. The future has the offsets that the log no longer has (Q13). */
+    private CompletableFuture<List<Long>> redrive(RedriveOffsets request) {
+        QueuePartition partition = StateMessages.partition(request.getKey());
+        CompletableFuture<List<Long>> gone = new CompletableFuture<>();
+        Reply<List<Long>> reply =
+                Reply.of(gone::complete, error -> gone.completeExceptionally(new BrokerException(error)));
+        loop.post(() -> cores.redrive(partition, request.getOffsetsList(), reply));
+        return gone;
     }
 
     private static QueuePartitionDescription describe(QueuePartition partition, QueueStatus status) {

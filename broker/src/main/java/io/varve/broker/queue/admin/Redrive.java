@@ -3,6 +3,7 @@ package io.varve.broker.queue.admin;
 
 import io.varve.broker.admin.AdminErrors;
 import io.varve.broker.data.DataPlane;
+import io.varve.broker.data.PartitionQueries;
 import io.varve.broker.data.ReadSession;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
@@ -196,7 +197,7 @@ final class Redrive {
         Map<Integer, RedrivePosition> wanted = wanted();
         List<OffsetQuery> queries = new ArrayList<>();
         for (int partition : wanted.keySet()) {
-            var query = QueueCluster.query(deadLetters().name(), partition);
+            var query = PartitionQueries.query(deadLetters().name(), partition);
             queries.add(query.setBeginning(true).build());
             queries.add(query.setEnd(true).build());
             queries.add(query.setTimestampMs(millis).build());
@@ -373,7 +374,7 @@ final class Redrive {
     }
 
     private CompletableFuture<List<Long>> belowLogStart(String topic, QueuePartition partition, List<Long> offsets) {
-        var start = QueueCluster.query(topic, partition.partition()).setBeginning(true);
+        var start = PartitionQueries.query(topic, partition.partition()).setBeginning(true);
         return cluster.findAll(caller, List.of(start.build()))
                 .thenApply(found -> offsets.stream()
                         .filter(offset -> offset < found.get(0).getOffset())

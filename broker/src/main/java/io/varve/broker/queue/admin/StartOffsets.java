@@ -2,6 +2,7 @@
 package io.varve.broker.queue.admin;
 
 import com.google.protobuf.ByteString;
+import io.varve.broker.data.PartitionQueries;
 import io.varve.metadata.image.GroupConfig;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.image.TopicMode;
@@ -17,9 +18,7 @@ public final class StartOffsets {
 
     /** Returns the query for the offset at which a queue begins a partition that it has no state for (Q2). */
     public static OffsetQuery query(GroupConfig config, String topic, int partition, long nowMillis) {
-        OffsetQuery.Builder query = OffsetQuery.newBuilder()
-                .setTopic(topic)
-                .setPartition(partition)
+        OffsetQuery.Builder query = PartitionQueries.query(topic, partition)
                 .setIsolation(
                         config.readsCommitted()
                                 ? Isolation.ISOLATION_READ_COMMITTED

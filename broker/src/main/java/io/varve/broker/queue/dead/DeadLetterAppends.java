@@ -2,12 +2,9 @@
 package io.varve.broker.queue.dead;
 
 import com.google.protobuf.UnsafeByteOperations;
-import io.netty.buffer.ByteBuf;
-import io.varve.broker.data.AppendOptions;
 import io.varve.broker.data.AppendOrigin;
 import io.varve.broker.data.Appender;
 import io.varve.broker.data.DataPlane;
-import io.varve.broker.data.PendingAppend;
 import io.varve.broker.data.TopicAccess;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.peer.LeaderRouter.Effect;
@@ -15,12 +12,8 @@ import io.varve.broker.security.Caller;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.ForwardBatchRequest;
 import io.varve.proto.internal.v1.ForwardBatchResponse;
-import io.varve.proto.v1.Acks;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
-import io.varve.replication.Append;
-import io.varve.replication.AppendResult;
-import io.varve.transport.ProduceBatch;
 import java.nio.ByteBuffer;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -60,35 +53,16 @@ public final class DeadLetterAppends {
                         "the leader does not know the topic with id " + Uuids.toText(topicId) + " yet",
                         "try again soon"));
             }
-            int size = request.getBatch().size();
-            ByteBuf bytes = plane.resources()
-                    .allocator()
-                    .directBuffer(size, size)
-                    .writeBytes(request.getBatch().asReadOnlyByteBuffer());
-            var batch = new ProduceBatch(
-                    0, topicId, request.getPartition(), Append.ANY_EPOCH, Acks.ACKS_ALL, TIMEOUT_MILLIS, bytes);
-            Pending pending = new Pending();
-            appender.append(topic, batch, AppendOptions.DEFAULT, pending);
-            return pending.response;
-        }
-    }
-
-    private static final class Pending extends PendingAppend {
-        private final CompletableFuture<ForwardBatchResponse> response = new CompletableFuture<>();
-
-        @Override
-        protected void onAppended(AppendResult.Appended result) {
-            response.complete(ForwardBatchResponse.getDefaultInstance());
-        }
-
-        @Override
-        protected void onFailed(Error error) {
-            // A core sends a producer's next batch only after this one is committed, so a forgotten batch is committed.
-            if (error.getReason() == ErrorReason.ERROR_REASON_DUPLICATE_SEQUENCE_NUMBER) {
-                response.complete(ForwardBatchResponse.getDefaultInstance());
-            } else {
-                response.completeExceptionally(new BrokerException(error));
-            }
+            return appender.commit(topic, request.getPartition(), request.getBatch(), TIMEOUT_MILLIS, 0)
+                    .handle((_, failure) -> {
+                        Error error = failure == null ? null : BrokerException.errorOf(failure);
+                        // A core sends a producer's next batch only after this one is committed, so a forgotten batch
+                        // is committed.
+                        if (error != null && error.getReason() != ErrorReason.ERROR_REASON_DUPLICATE_SEQUENCE_NUMBER) {
+                            throw new BrokerException(error);
+                        }
+                        return ForwardBatchResponse.getDefaultInstance();
+                    });
         }
     }
 }

@@ -2,6 +2,7 @@
 package io.varve.broker.queue.dead;
 
 import io.varve.broker.data.DataPlane;
+import io.varve.broker.data.ReadTurns;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.memory.StateMemory;
@@ -20,9 +21,7 @@ import io.varve.replication.producer.InternalProducers;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -60,8 +59,7 @@ public final class DeadLetterWriter {
     private final Duration planTime;
     private final Duration readTimeout;
     private final AtomicLong inFlightBytes = new AtomicLong();
-    private final Map<CompletableFuture<Void>, Runnable> waiting = new LinkedHashMap<>(); // guarded by this
-    private int readers; // guarded by this
+    private final ReadTurns turns = new ReadTurns(READERS_MAX);
 
     public DeadLetterWriter(DataPlane plane, Supplier<MetadataImage> image, StateMemory memory) {
         this(plane, image, memory, PLAN_TIME, STEP_TIMEOUT);
@@ -160,44 +158,16 @@ public final class DeadLetterWriter {
             DeadLetter.Source letters, List<DeadRecord> records, OriginalReader.Sink sink) {
         boolean copiesRecords =
                 image.get().groupConfig(letters.partition().queue()).copiesDeadRecords();
-        CompletableFuture<Void> done = new CompletableFuture<>();
-        inTurn(done, () -> new OriginalReader(plane, letters, records, sink, done, readTimeout).start(copiesRecords));
-        // Records are read by the topic's name, so a topic that was recreated meanwhile must not count.
-        return done.thenRun(() -> sourceTopic(letters.partition()));
-    }
-
-    /** Starts a reader when fewer than {@link #READERS_MAX} are running. */
-    private void inTurn(CompletableFuture<Void> done, Runnable start) {
-        synchronized (this) {
-            waiting.put(done, start);
+        CompletableFuture<Void> turn = new CompletableFuture<>();
+        if (turns.tryTake(() -> turn.complete(null))) {
+            turn.complete(null);
         }
-        var unused = done.whenComplete((result, failure) -> {
-            synchronized (this) {
-                readers--;
-            }
-            startNext();
-        });
-        startNext();
-    }
-
-    private void startNext() {
-        CompletableFuture<Void> done;
-        Runnable start;
-        synchronized (this) {
-            if (readers == READERS_MAX || waiting.isEmpty()) {
-                return;
-            }
-            readers++;
-            done = waiting.keySet().iterator().next();
-            start = waiting.remove(done);
-        }
-        var unused = CompletableFuture.completedFuture(null)
-                .thenRunAsync(start, plane.resources().calls())
-                .whenComplete((started, failure) -> {
-                    if (failure != null) {
-                        done.completeExceptionally(failure);
-                    }
-                });
+        var reader = new OriginalReader(plane, letters, records, sink, readTimeout);
+        return turn.thenComposeAsync(
+                        _ -> reader.start(copiesRecords), plane.resources().calls())
+                .whenComplete((_, _) -> turns.giveBack())
+                // Records are read by the topic's name, so a topic that was recreated meanwhile must not count.
+                .thenRun(() -> sourceTopic(letters.partition()));
     }
 
     /** Q12: one producer id writes to one partition, and each batch continues the sequence of the one before. */

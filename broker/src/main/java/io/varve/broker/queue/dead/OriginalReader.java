@@ -42,31 +42,26 @@ final class OriginalReader {
     private final DeadLetter.Source source;
     private final List<DeadRecord> records;
     private final Sink sink;
-    private final CompletableFuture<Void> done;
+    private final CompletableFuture<Void> done = new CompletableFuture<>();
     private final Duration readTimeout;
     private int next;
 
-    /**
-     * @param done completes after the last dead letter
-     * @param readTimeout the limit for each read; there is none for all together, which would discard the progress
-     */
+    /** @param readTimeout the limit for each read; there is none for all together, which would discard the progress */
     OriginalReader(
-            DataPlane plane,
-            DeadLetter.Source source,
-            List<DeadRecord> records,
-            Sink sink,
-            CompletableFuture<Void> done,
-            Duration readTimeout) {
+            DataPlane plane, DeadLetter.Source source, List<DeadRecord> records, Sink sink, Duration readTimeout) {
         this.plane = plane;
         this.source = source;
         this.records = records;
         this.sink = sink;
-        this.done = done;
         this.readTimeout = readTimeout;
     }
 
-    /** @param copiesRecords false if the dead letters have only headers, so that nothing is read */
-    void start(boolean copiesRecords) {
+    /**
+     * The future completes after the last dead letter.
+     *
+     * @param copiesRecords false if the dead letters have only headers, so that nothing is read
+     */
+    CompletableFuture<Void> start(boolean copiesRecords) {
         if (copiesRecords) {
             read(false);
         } else {
@@ -74,6 +69,7 @@ final class OriginalReader {
                 omit(Omission.DISABLED);
             }
         }
+        return done;
     }
 
     /** @param isAlone whether only the next record's batch is read */

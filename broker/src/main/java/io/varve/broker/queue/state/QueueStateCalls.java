@@ -258,10 +258,7 @@ public final class QueueStateCalls {
 
     /** See {@link QueueStates#replace}. */
     public CompletableFuture<Void> replace(QueueStarts starts) {
-        var request = AdministerQueueStateRequest.newBuilder().setLoad(starts);
-        return ready(starts.getPartitionsList().stream().map(QueueStart::getTopicId))
-                .thenCompose(ready -> administer(QueueStates.TOPIC.shardOf(starts.getQueue()), request))
-                .thenAccept(done -> {});
+        return create(starts, AdministerQueueStateRequest.newBuilder().setLoad(starts));
     }
 
     /** Finds out whether a partition has state, without creating it. */
@@ -276,10 +273,12 @@ public final class QueueStateCalls {
 
     /** See {@link QueueStates#start}. */
     public CompletableFuture<Void> start(QueueStarts starts) {
+        return create(starts, AdministerQueueStateRequest.newBuilder().setStart(starts));
+    }
+
+    private CompletableFuture<Void> create(QueueStarts starts, AdministerQueueStateRequest.Builder request) {
         return ready(starts.getPartitionsList().stream().map(QueueStart::getTopicId))
-                .thenCompose(ready -> administer(
-                        QueueStates.TOPIC.shardOf(starts.getQueue()),
-                        AdministerQueueStateRequest.newBuilder().setStart(starts)))
+                .thenCompose(ready -> administer(QueueStates.TOPIC.shardOf(starts.getQueue()), request))
                 .thenAccept(done -> {});
     }
 

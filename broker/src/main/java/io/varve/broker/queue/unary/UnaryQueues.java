@@ -3,6 +3,7 @@ package io.varve.broker.queue.unary;
 
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.ReadSession;
+import io.varve.broker.data.RecordAppends;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.queue.QueueOperations;
 import io.varve.broker.queue.admin.QueueRequestChecks;
@@ -13,7 +14,6 @@ import io.varve.proto.v1.AcknowledgeRequest;
 import io.varve.proto.v1.AcknowledgeResponse;
 import io.varve.proto.v1.Acknowledgement;
 import io.varve.proto.v1.AcknowledgementResult;
-import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.Operation;
 import io.varve.proto.v1.ReceiveRequest;
 import io.varve.proto.v1.Resource;
@@ -46,13 +46,7 @@ public final class UnaryQueues {
         queues.authorize(caller, request.getQueue());
         caller.require(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, request.getTopic());
         check(request);
-        int throttleMillis = caller.consumed(0);
-        if (throttleMillis > 0) { // A unary call has no stream that the node could pause.
-            throw new BrokerException(
-                    ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
-                    caller.principal() + " has exceeded its quota: wait " + throttleMillis
-                            + " ms (throttle_ms) before the next request");
-        }
+        RecordAppends.refuseWhileThrottled(caller, caller.consumed(0));
         var call = new ReceiveCall(leaders, plane, caller, plane.reads(caller, onStall), request);
         var unused = queues.admin()
                 .prepareNative(caller, request.getQueue())

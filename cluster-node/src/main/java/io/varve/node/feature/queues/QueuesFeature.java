@@ -10,7 +10,6 @@ import io.varve.broker.diagnostics.HoldNotices;
 import io.varve.broker.diagnostics.TopicPurpose;
 import io.varve.broker.queue.NodeQueues;
 import io.varve.broker.queue.QueueSampler;
-import io.varve.broker.queue.admin.OpenCores;
 import io.varve.broker.queue.admin.QueueLeaderCalls;
 import io.varve.broker.queue.hold.HeldPartitions;
 import io.varve.broker.queue.hold.QueueHolds;
@@ -119,12 +118,12 @@ public final class QueuesFeature implements Feature.WithTopic {
                 partition -> counters.observer(partition.queue()));
         queues = started;
         started.onIsolated(isIsolated);
-        node.serve(QueueStateGrpcService.of(states(), new QueueLeaderCalls(started.cores()), held()));
+        node.serve(QueueStateGrpcService.of(states(), started.cores(), held()));
         collect(counters, started.cores());
         return started;
     }
 
-    private void collect(QueueCounters counters, OpenCores cores) {
+    private void collect(QueueCounters counters, QueueLeaderCalls cores) {
         node.metrics().collect(counters);
         node.every("expiring the counters of queues", SAMPLE_INTERVAL, () -> {
             var expiring = cores.statuses(partition -> true)

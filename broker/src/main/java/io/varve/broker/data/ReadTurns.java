@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.broker.pubsub;
+package io.varve.broker.data;
 
-import java.util.Iterator;
 import java.util.LinkedHashSet;
-import java.util.Set;
+import java.util.SequencedSet;
 
 /**
- * Limits the reads of backlogs that a node's streams have in flight, and lets the streams take turns. Hundreds of streams that start together would
+ * Limits the reads that a node has in flight for one purpose, and lets the readers take turns. Hundreds of streams that start together would
  * otherwise fill the queues of the call threads and of the leaders' read budgets, where all other clients wait too. <i>Thread-safe.</i>
  */
-final class ReadTurns {
-    private final Set<Runnable> waiting = new LinkedHashSet<>();
+public final class ReadTurns {
+    private final SequencedSet<Runnable> waiting = new LinkedHashSet<>();
     private int free;
 
-    ReadTurns(int reads) {
+    public ReadTurns(int reads) {
         this.free = reads;
     }
 
@@ -22,7 +21,7 @@ final class ReadTurns {
      *
      * @param onTurn runs once after any number of refusals, and then owns a turn; it must only enqueue
      */
-    synchronized boolean tryTake(Runnable onTurn) {
+    public synchronized boolean tryTake(Runnable onTurn) {
         if (free == 0) {
             waiting.add(onTurn);
             return false;
@@ -31,16 +30,14 @@ final class ReadTurns {
         return true;
     }
 
-    void giveBack() {
+    public void giveBack() {
         Runnable next;
         synchronized (this) {
-            Iterator<Runnable> first = waiting.iterator();
-            if (!first.hasNext()) {
+            if (waiting.isEmpty()) {
                 free++;
                 return;
             }
-            next = first.next();
-            first.remove();
+            next = waiting.removeFirst();
         }
         next.run();
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.broker.pubsub;
+package io.varve.broker.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
