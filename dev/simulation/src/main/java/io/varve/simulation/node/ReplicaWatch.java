@@ -157,7 +157,8 @@ final class ReplicaWatch implements ReplicaProbe {
 
     @Override
     public void cut(LogId id, long endOffset) {
-        if (!over) {
+        // The checks count a damaged log as empty until it resumes, even if a write to it fails meanwhile.
+        if (!over && directory.find(id).flatMap(PartitionLog::damage).isEmpty()) {
             events.truncated(node, id, endOffset);
         }
     }
