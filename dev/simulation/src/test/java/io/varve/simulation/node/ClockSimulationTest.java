@@ -126,6 +126,21 @@ class ClockSimulationTest {
     }
 
     @Test
+    void shouldCopyTheDowntimeOfTheMajorityToANodeThatWasCutOff() {
+        ClockCluster cluster = running(3);
+        long stamp = cluster.node(1).now();
+        cluster.isolate(cluster.node(3), HOUR + MINUTE);
+        cluster.node(1).kill();
+        cluster.node(2).kill();
+        cluster.run(HOUR);
+        cluster.node(1).start();
+        cluster.node(2).start();
+        cluster.run(2 * MINUTE);
+        assertThat(cluster.node(1).ages().of(stamp)).isLessThan(5 * MINUTE);
+        assertThat(cluster.node(3).ages().of(stamp)).isLessThan(5 * MINUTE);
+    }
+
+    @Test
     void shouldKeepWhatWasStampedInThePastWhenANodeResumesFromAVoterThatMissedIt() {
         ClockCluster cluster = running(3);
         cluster.isolate(cluster.node(3), 15 * SECOND);
