@@ -122,7 +122,8 @@ export class ActionDialog extends Component {
   render({ action, onClose }, { data, typed, plan, progress, error, message }) {
     const isLoaded = !action.load || data;
     const isPlanned = !action.preview || (plan && !plan.isBlocked);
-    const name = plan?.confirm ?? action.confirm;
+    // Until the fields above it exist, the confirmation would have the focus, and get what is typed for them.
+    const name = isLoaded && (plan?.confirm ?? action.confirm);
     const onInput = ({ target }) => {
       if (target.name !== "confirmation")
         this.setState({ typed: Object.fromEntries(new FormData(target.form)), plan: null });

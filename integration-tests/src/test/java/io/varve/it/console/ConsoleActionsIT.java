@@ -80,7 +80,8 @@ class ConsoleActionsIT {
         browser.looksRight("configure-topic");
         browser.click("Apply").sees("The name does not match");
         browser.type("orders").click("Apply").sees("Changed 1 config", "or 1.5 GiB per partition");
-        browser.click("Add partitions").type("2\torders").looksRight("add-partitions");
+        browser.click("Add partitions").until("document.activeElement.name === 'partitions'");
+        browser.type("2\torders").looksRight("add-partitions");
         browser.click("Add").sees("now has 2 partitions", "orders:1");
         browser.looksRight("topic-actions");
         browser.click("Delete topic").type("orders").looksRight("delete-topic");
@@ -90,7 +91,8 @@ class ConsoleActionsIT {
         browser.type("orders\t3").tabTo("retention.ms").type("1h\n").sees("Created topic orders", "orders:2");
         browser.press("Configure").tabTo("retention.ms").retype("\n").sees("retention.ms 1h 7d");
         browser.press("Apply").sees("Changed 1 config");
-        browser.press("Add partitions").type("4\torders\n").sees("orders:3");
+        browser.press("Add partitions").until("document.activeElement.name === 'partitions'");
+        browser.type("4\torders\n").sees("orders:3");
         browser.press("Delete topic").type("Orders\n").sees("The name does not match");
         assertThat(browser.type(Keys.ESCAPE.toString()).focused()).isEqualTo("Delete topic");
         browser.type("\n").type("orders\n").sees("Deleted topic orders");
