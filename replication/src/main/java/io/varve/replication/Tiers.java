@@ -109,8 +109,14 @@ final class Tiers {
     /** Returns the leader epochs of both tiers, oldest first (O11). The local chain has precedence, and begins where the log was last reset. */
     List<EpochEntry> epochs() {
         List<EpochEntry> local = log.epochChain();
-        if (!spansStore() || local.isEmpty()) {
+        if (!spansStore()) {
             return local;
+        }
+        if (local.isEmpty()) { // A restored partition has only remote records until its first append.
+            long localStart = log.localStartOffset();
+            return status().epochs().stream()
+                    .filter(remote -> remote.startOffset() < localStart)
+                    .toList();
         }
         EpochEntry first = local.get(0);
         List<EpochEntry> all = new ArrayList<>();
