@@ -175,23 +175,24 @@ final class GroupReading {
 
     /** Prints the records, and returns the offsets to commit. */
     private Map<TopicPartition, OffsetAndMetadata> print(ConsumerRecords<byte[], byte[]> records) {
-        printer.expect(records);
+        // A close commits as far as a loop has passed the poll, but nothing of a copy, whose records may not have been
+        // flushed.
+        List<ConsumerRecord<byte[], byte[]>> copy = new ArrayList<>();
+        records.partitions().forEach(partition -> copy.addAll(records.records(partition)));
+        List<ConsumerRecord<byte[], byte[]>> wanted =
+                copy.subList(0, (int) Math.min(copy.size(), request.limit() - printed));
+        printer.expect(wanted);
         Map<TopicPartition, OffsetAndMetadata> done = new HashMap<>();
         try {
-            for (TopicPartition partition : records.partitions()) {
-                // A close commits nothing of a copy, whose records may not have been flushed.
-                for (ConsumerRecord<byte[], byte[]> each : List.copyOf(records.records(partition))) {
-                    if (printed == request.limit()) {
-                        break;
-                    }
-                    printer.print(new ReadRecord(
-                            each,
-                            logs.getOrDefault(partition, new ReadRecord.Log(0, each.offset() + 1, each.offset() + 1)),
-                            printed));
-                    printed++;
-                    printedBytes += Reading.length(each.key()) + Reading.length(each.value());
-                    done.put(partition, OffsetAndMetadata.after(each));
-                }
+            for (ConsumerRecord<byte[], byte[]> each : wanted) {
+                TopicPartition partition = each.topicPartition();
+                printer.print(new ReadRecord(
+                        each,
+                        logs.getOrDefault(partition, new ReadRecord.Log(0, each.offset() + 1, each.offset() + 1)),
+                        printed));
+                printed++;
+                printedBytes += Reading.length(each.key()) + Reading.length(each.value());
+                done.put(partition, OffsetAndMetadata.after(each));
             }
             console.out().flush();
         } catch (IOException e) {

@@ -237,6 +237,22 @@ class CliIT {
     }
 
     @Test
+    void shouldNotCommitDecodedRecordsThatItCouldNotPrint() throws IOException {
+        inProcess.ok("topic", "create", topic);
+        inProcess.ok(
+                "schema", "create", topic, write("\"long\"".getBytes(UTF_8)).toString());
+        inProcess.feed("1\n2\n3\n".getBytes(UTF_8), "produce", topic, "--schema", topic);
+        Path script = CLUSTER.directory().resolve("full.sh");
+        Files.writeString(script, "\"$1\" consume \"$2\" -g \"$2\" --from beginning --decode >/dev/full");
+
+        Varve.Ended ended = varve.through(Path.of("/bin/bash"))
+                .run(script.toString(), Varve.launcher().toString(), topic);
+
+        assertThat(ended.exitCode()).as(ended.err()).isOne();
+        assertThat(inProcess.text("consume", topic, "-g", topic, "--decode")).isEqualTo("1\n2\n3\n");
+    }
+
+    @Test
     void shouldListDescribeAndDeleteTopics() throws IOException {
         JsonNode created = json("topic", "create", topic, "-p", "3", "-c", "retention.ms=1d", "-o", "json");
         assertThat(created.at("/results/0/partitions").asInt()).isEqualTo(3);
