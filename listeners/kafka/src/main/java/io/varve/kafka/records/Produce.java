@@ -117,6 +117,7 @@ public final class Produce implements Handler<ProduceRequestData> {
     private static final class Response {
         private final Call call;
         private final Appender appender;
+        private final boolean retriesSafely; // KafkaJS does not
         private final Acks acks;
         private final int timeoutMs;
         private final @Nullable String transactionalId;
@@ -127,6 +128,7 @@ public final class Produce implements Handler<ProduceRequestData> {
         Response(Call call, ProduceRequestData request) {
             this.call = call;
             this.appender = call.connection().appender();
+            this.retriesSafely = call.connection().hasNamedSoftware();
             this.transactionalId = request.transactionalId();
             this.acks = switch (request.acks()) {
                 case 0 -> Acks.ACKS_NONE;
@@ -271,9 +273,11 @@ public final class Produce implements Handler<ProduceRequestData> {
         }
 
         private boolean isCuredByRetry(ErrorReason reason, Sequenced sent) {
-            return reason == ErrorReason.ERROR_REASON_OUT_OF_ORDER_SEQUENCE_NUMBER
-                    ? retried.followsRetry(sent.batch())
-                    : reason == ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER_ID && sent.isWorthRetrying();
+            if (reason != ErrorReason.ERROR_REASON_OUT_OF_ORDER_SEQUENCE_NUMBER) {
+                return reason == ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER_ID && sent.isWorthRetrying();
+            }
+            boolean isFirstGap = response.retriesSafely && retried.isFirstGap(sent.batch());
+            return retried.followsRetry(sent.batch()) || isFirstGap;
         }
 
         /** Refuses a batch that cannot be handed to the broker. */

@@ -4,7 +4,9 @@ package io.varve.kafka.records;
 import io.varve.kafka.records.UnacknowledgedBatches.Batch;
 import io.varve.kafka.records.UnacknowledgedBatches.Key;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.SequencedMap;
+import java.util.SequencedSet;
 
 /**
  * Recognizes a batch that is out of order only because the one before it must be retried. Such a batch must be retried too: after
@@ -17,6 +19,9 @@ final class RetriedBatches {
     /** For each producer and partition, the batch that would follow its latest retriable failure. */
     private final SequencedMap<Key, Batch> successors = new LinkedHashMap<>(); // guarded by this
 
+    /** The batches that have been out of order, on any connection. */
+    private final SequencedSet<Batch> gaps = new LinkedHashSet<>(); // guarded by this
+
     synchronized void mustRetry(Batch batch, int records) {
         int next = (batch.sequence() + records) & Integer.MAX_VALUE; // Sequences wrap at 2^31.
         successors.putLast(batch.key(), new Batch(batch.key(), batch.connection(), batch.epoch(), next));
@@ -28,5 +33,14 @@ final class RetriedBatches {
     /** A client that gives up the earlier batch and repeats only this one is told of the gap the second time. */
     synchronized boolean followsRetry(Batch batch) {
         return successors.remove(batch.key(), batch);
+    }
+
+    /** The earlier batch may also have failed on another node, or its failure may still be on its way here. Only a repetition rules that out. */
+    synchronized boolean isFirstGap(Batch batch) {
+        boolean isFirst = gaps.add(new Batch(batch.key(), 0, batch.epoch(), batch.sequence()));
+        if (gaps.size() > ENTRIES_MAX) {
+            gaps.removeFirst();
+        }
+        return isFirst;
     }
 }

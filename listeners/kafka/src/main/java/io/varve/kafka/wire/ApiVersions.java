@@ -38,6 +38,7 @@ public record ApiVersions(Apis apis, IntSupplier featureLevel) implements Handle
                     "client software \"%s\", version \"%s\": only letters, digits, - and . are allowed"
                             .formatted(request.clientSoftwareName(), request.clientSoftwareVersion()));
         }
+        call.connection().setNamedSoftware(!request.clientSoftwareName().isEmpty());
         ApiVersionsResponseData response = answer(apis);
         if (call.version() >= FIRST_VERSION_WITH_LEVEL_ZERO) {
             response.supportedFeatures()

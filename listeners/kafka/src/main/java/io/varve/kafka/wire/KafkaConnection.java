@@ -76,6 +76,7 @@ public final class KafkaConnection implements FrameHandler {
     private long dataRequests;
     private int mutes; // the number of throttle delays in effect
     private boolean isDispatching; // A response may arrive while its request is still being dispatched.
+    private boolean hasNamedSoftware;
     private boolean isClosed;
 
     public KafkaConnection(
@@ -142,6 +143,15 @@ public final class KafkaConnection implements FrameHandler {
 
     Login login() {
         return login;
+    }
+
+    void setNamedSoftware(boolean value) {
+        hasNamedSoftware = value;
+    }
+
+    /** Returns whether the client has named its library in ApiVersions, as Java's and librdkafka do, and KafkaJS does not. */
+    public boolean hasNamedSoftware() {
+        return hasNamedSoftware;
     }
 
     public Appender appender() {

@@ -140,6 +140,21 @@ class ProduceTest extends DataListenerFixture {
         assertThat(List.of(writeId(1, 1), writeId(1, 2), writeId(1, 3))).containsOnly(Errors.NONE);
     }
 
+    @Test
+    void shouldLetAProducerRetryABatchWhosePredecessorFailedOnAnotherNode() throws IOException {
+        start();
+        client.ask(
+                (short) 3,
+                new ApiVersionsRequestData().setClientSoftwareName("librdkafka").setClientSoftwareVersion("2.0.2"));
+        assertThat(writeId(1, 0)).isEqualTo(Errors.NONE);
+
+        assertThat(List.of(writeId(1, 2), writeId(1, 3))).containsOnly(Errors.NOT_ENOUGH_REPLICAS);
+        assertThat(List.of(writeId(1, 1), writeId(1, 2), writeId(1, 3))).containsOnly(Errors.NONE);
+        assertThat(List.of(writeId(1, 5), writeId(1, 5)))
+                .as("a real gap is reported the second time")
+                .containsExactly(Errors.NOT_ENOUGH_REPLICAS, Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    }
+
     private Errors writeId(int id, int sequence) throws IOException {
         var record = new SimpleRecord(1, TestSchemaIds.value(id));
         ByteBuffer batch = MemoryRecords.withIdempotentRecords(
