@@ -61,6 +61,13 @@ public final class Table {
 
     /** As {@link #printable}, but keeps line feeds and tabs, and uses JSON's escapes, so that JSON keeps its meaning. */
     public static String printableDocument(String text) {
+        int checked = 0;
+        while (checked < text.length() && !isControl(text.codePointAt(checked))) {
+            checked++;
+        }
+        if (checked == text.length()) {
+            return text;
+        }
         StringBuilder plain = new StringBuilder(text.length());
         text.replace("\r\n", "\n").codePoints().forEach(c -> {
             if (isControl(c) && c != '\n' && c != '\t') {

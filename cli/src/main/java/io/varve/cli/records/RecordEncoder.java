@@ -5,24 +5,24 @@ import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.schema.ValueEncoder;
 import io.varve.client.ProducerRecord;
+import io.varve.client.Serde;
+import io.varve.client.errors.SerializationException;
 import io.varve.proto.v1.EncodedValue;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects records, encodes their keys and values in batches, and passes them on in order, up to the first invalid one. A
- * null stays null. Confined to one thread.
+ * Collects records, encodes their keys and values in batches, and passes them on in order, up to the first invalid one. The
+ * registry encodes one batch while the previous one is passed on and the next one is read. A null stays null. Confined to one thread.
  */
 final class RecordEncoder {
     /** A larger record is encoded alone. */
@@ -37,19 +37,25 @@ final class RecordEncoder {
     private final boolean readsLines;
     private final List<Pending> pending = new ArrayList<>();
     private long pendingBytes;
+    private Batch encoding = Batch.NONE;
 
-    /** See {@link ValueEncoder#encode}. */
+    /** See {@link ValueEncoder#start}. */
     interface Encoding {
-        List<EncodedValue> encode(List<String> json);
+        Supplier<List<EncodedValue>> start(List<String> json);
     }
 
     /** The key and the value are null unless they are to be encoded. */
     private record Pending(
             ProducerRecord<byte[], byte[]> record,
-            String place,
+            Supplier<String> place,
             @Nullable String key,
             @Nullable String value,
             Consumer<ProducerRecord<byte[], byte[]>> then) {}
+
+    private record Batch(
+            List<Pending> records, Supplier<List<EncodedValue>> keys, Supplier<List<EncodedValue>> values) {
+        static final Batch NONE = new Batch(List.of(), List::of, List::of);
+    }
 
     /** @param readsLines whether each line of the input is one value */
     RecordEncoder(@Nullable Encoding keys, @Nullable Encoding values, boolean readsLines) {
@@ -61,7 +67,7 @@ final class RecordEncoder {
     /** Encodes the record of the command line. */
     ProducerRecord<byte[], byte[]> encode(ProducerRecord<byte[], byte[]> record) {
         List<ProducerRecord<byte[], byte[]>> encoded = new ArrayList<>();
-        add(record, "", encoded::add);
+        add(record, () -> "", encoded::add);
         flush();
         return encoded.get(0);
     }
@@ -71,42 +77,52 @@ final class RecordEncoder {
             long number,
             String source,
             Consumer<ProducerRecord<byte[], byte[]>> then) {
-        add(record, (readsLines ? "line " : "record ") + number + " of " + source + ": ", then);
+        add(record, () -> (readsLines ? "line " : "record ") + number + " of " + source + ": ", then);
     }
 
     private void add(
-            ProducerRecord<byte[], byte[]> record, String place, Consumer<ProducerRecord<byte[], byte[]>> then) {
-        String key = keys == null ? null : text(record.key(), place + "the key");
-        String value = values == null ? null : text(record.value(), place + "the value");
+            ProducerRecord<byte[], byte[]> record,
+            Supplier<String> place,
+            Consumer<ProducerRecord<byte[], byte[]>> then) {
+        String key = keys == null ? null : text(record.key(), place, "the key");
+        String value = values == null ? null : text(record.value(), place, "the value");
         if (readsLines && value != null && value.isBlank()) {
             return;
         }
         long bytes = Reading.length(record.key()) + Reading.length(record.value()) + FRAMING_BYTES;
         if (pendingBytes + bytes > BATCH_BYTES || pending.size() == BATCH_RECORDS) {
-            flush();
+            advance();
         }
         pending.add(new Pending(record, place, key, value, then));
         pendingBytes += bytes;
     }
 
     void flush() {
-        List<Pending> batch = List.copyOf(pending);
+        advance();
+        advance();
+    }
+
+    /** Starts to encode the pending records, and passes on the batch before them. A failure discards both. */
+    private void advance() {
+        List<Pending> next = List.copyOf(pending);
+        Batch batch = encoding;
         pending.clear();
         pendingBytes = 0;
-        Iterator<EncodedValue> encodedKeys = results(keys, batch.stream().flatMap(one -> Stream.ofNullable(one.key())));
-        Iterator<EncodedValue> encodedValues =
-                results(values, batch.stream().flatMap(one -> Stream.ofNullable(one.value())));
-        for (Pending one : batch) {
+        encoding = Batch.NONE;
+        Iterator<EncodedValue> encodedKeys = batch.keys().get().iterator();
+        Iterator<EncodedValue> encodedValues = batch.values().get().iterator();
+        Batch started = new Batch(next, start(keys, next, Pending::key), start(values, next, Pending::value));
+        for (Pending one : batch.records()) {
             ProducerRecord<byte[], byte[]> plain = one.record();
-            byte[] key =
-                    one.key() == null ? plain.key() : bytes(encodedKeys.next(), one.key(), one.place() + "the key");
+            byte[] key = one.key() == null ? plain.key() : bytes(encodedKeys.next(), one.key(), one.place(), "the key");
             byte[] value = one.value() == null
                     ? plain.value()
-                    : bytes(encodedValues.next(), one.value(), one.place() + "the value");
+                    : bytes(encodedValues.next(), one.value(), one.place(), "the value");
             one.then()
                     .accept(new ProducerRecord<>(
                             plain.topic(), plain.partition(), plain.timestampMs(), key, value, plain.headers()));
         }
+        encoding = started;
     }
 
     /** Wraps the input, so that no record is held back while a person or a slow pipe has yet to write the next one. */
@@ -130,35 +146,33 @@ final class RecordEncoder {
         }
     }
 
-    private static Iterator<EncodedValue> results(@Nullable Encoding encoding, Stream<String> json) {
-        return encoding == null
-                ? Collections.emptyIterator()
-                : encoding.encode(json.toList()).iterator();
+    private static Supplier<List<EncodedValue>> start(
+            @Nullable Encoding encoding, List<Pending> records, Function<Pending, @Nullable String> part) {
+        List<String> json = records.stream().map(part).filter(Objects::nonNull).toList();
+        return encoding == null || json.isEmpty() ? List::of : encoding.start(json);
     }
 
-    private static @Nullable String text(byte @Nullable [] content, String what) {
+    private static @Nullable String text(byte @Nullable [] content, Supplier<String> place, String what) {
         if (content == null) {
             return null;
         }
         try {
-            String text = StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(content))
-                    .toString();
+            String text = Serde.string().deserialize("", content);
             return text.startsWith("\ufeff") ? text.substring(1) : text;
-        } catch (CharacterCodingException e) {
-            throw invalid(what + " is not UTF-8", "convert the input to UTF-8, for example with iconv");
+        } catch (SerializationException e) {
+            throw invalid(place.get() + what + " is not UTF-8", "convert the input to UTF-8, for example with iconv");
         }
     }
 
-    private byte[] bytes(EncodedValue result, String json, String what) {
+    private byte[] bytes(EncodedValue result, String json, Supplier<String> place, String what) {
         if (result.hasError()) {
             String hint = readsLines && json.strip().matches("(?s).*[{\\[,]")
                     ? "write each value on one line, for example with jq -c, or add -f %v to send the whole input as one record"
                     : json.strip().matches("(?s)[{\\[\"].*")
                             ? "compare it with the output of varve schema get"
                             : "write it as JSON, in which a string has double quotes";
-            throw invalid(what + " was refused: " + result.getError().getMessage(), hint);
+            throw invalid(
+                    place.get() + what + " was refused: " + result.getError().getMessage(), hint);
         }
         return result.getValue().toByteArray();
     }

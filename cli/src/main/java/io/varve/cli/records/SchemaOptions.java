@@ -66,8 +66,8 @@ final class SchemaOptions {
                 : new RecordEncoder(
                         keySchema == null
                                 ? null
-                                : new ValueEncoder(calls, VersionName.parse(keySchema), keyMessage)::encode,
-                        values == null ? null : values::encode,
+                                : new ValueEncoder(calls, VersionName.parse(keySchema), keyMessage)::start,
+                        values == null ? null : values::start,
                         readsLines);
     }
 }

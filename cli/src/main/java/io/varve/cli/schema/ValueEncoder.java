@@ -8,9 +8,11 @@ import static io.varve.proto.v1.SchemaServiceGrpc.getGetSchemaVersionMethod;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.google.protobuf.ByteString;
 import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.proto.v1.EncodeValuesRequest;
+import io.varve.proto.v1.EncodeValuesResponse;
 import io.varve.proto.v1.EncodedValue;
 import io.varve.proto.v1.GetSchemaVersionRequest;
 import io.varve.proto.v1.Schema;
@@ -20,7 +22,9 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Converts JSON to the wire format, with the version that a name stood for at the start. Confined to one thread. */
@@ -63,26 +67,38 @@ public final class ValueEncoder {
         return field -> FieldTypes.of(parsed, field);
     }
 
-    /** Returns one result for each value. */
-    public List<EncodedValue> encode(List<String> values) {
-        List<EncodedValue> results = new ArrayList<>();
-        while (results.size() < values.size()) {
-            var request = EncodeValuesRequest.newBuilder()
-                    .setSubject(name.subject())
-                    .setVersion(name.version())
-                    .setMessageType(messageType)
-                    .addAllValues(values.subList(results.size(), values.size()));
-            for (EncodedValue result :
-                    calls.call(getEncodeValuesMethod(), request.build()).getValuesList()) {
-                String problem =
-                        result.hasError() || validation == null ? "" : validation.problems(values.get(results.size()));
-                EncodedValue.Builder checked = result.toBuilder();
-                if (!problem.isEmpty()) {
-                    checked.getErrorBuilder().setMessage("the JSON does not match " + name + ": " + problem);
+    /** Sends the values to the registry. The supplier waits for the response, and returns one result for each value. */
+    public Supplier<List<EncodedValue>> start(List<String> values) {
+        CompletableFuture<EncodeValuesResponse> first = send(values);
+        return () -> {
+            List<EncodedValue> results = new ArrayList<>();
+            while (results.size() < values.size()) {
+                var response = results.isEmpty() ? first : send(values.subList(results.size(), values.size()));
+                for (EncodedValue result : calls.join("the response", response).getValuesList()) {
+                    results.add(validated(result, values.get(results.size())));
                 }
-                results.add(checked.build());
             }
+            return results;
+        };
+    }
+
+    private CompletableFuture<EncodeValuesResponse> send(List<String> values) {
+        var request = EncodeValuesRequest.newBuilder()
+                .setSubject(name.subject())
+                .setVersion(name.version())
+                .setMessageType(messageType);
+        // A string would be converted twice, for its size and for its content.
+        values.forEach(value -> request.addValuesBytes(ByteString.copyFromUtf8(value)));
+        return calls.messages().call(getEncodeValuesMethod(), request.build());
+    }
+
+    private EncodedValue validated(EncodedValue result, String json) {
+        String problem = result.hasError() || validation == null ? "" : validation.problems(json);
+        if (problem.isEmpty()) {
+            return result;
         }
-        return results;
+        EncodedValue.Builder refused = result.toBuilder();
+        refused.getErrorBuilder().setMessage("the JSON does not match " + name + ": " + problem);
+        return refused.build();
     }
 }

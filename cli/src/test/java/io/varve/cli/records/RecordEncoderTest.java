@@ -22,7 +22,7 @@ class RecordEncoderTest {
             null,
             values -> {
                 calls.add(values.size());
-                return values.stream().map(RecordEncoderTest::length).toList();
+                return () -> values.stream().map(RecordEncoderTest::length).toList();
             },
             true);
 
@@ -33,6 +33,17 @@ class RecordEncoderTest {
         assertThatThrownBy(encoder::flush).hasMessage("line 3 of in: the value was refused: no field");
         encoder.flush();
         assertThat(sent).containsExactly("2");
+    }
+
+    @Test
+    void shouldDiscardTheBatchThatIsBeingEncodedWhenAnEarlierLineIsInvalid() {
+        String large = "a".repeat(600_000);
+
+        assertThatThrownBy(() -> add(large, "bad", large, large)).hasMessageStartingWith("line 2 of in");
+        encoder.flush();
+
+        assertThat(calls).as("the third line was on its way").containsExactly(2, 1);
+        assertThat(sent).containsExactly("600000");
     }
 
     @Test

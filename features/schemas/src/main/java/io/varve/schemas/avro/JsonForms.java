@@ -239,7 +239,12 @@ final class JsonForms {
 
     /** UTF-8 has no form for half of a surrogate pair, and Java would write a question mark. */
     static boolean isUnicode(String text) {
-        return text.codePoints().noneMatch(c -> c >= Character.MIN_SURROGATE && c <= Character.MAX_SURROGATE);
+        for (int i = 0; i < text.length(); i++) {
+            if (Character.isSurrogate(text.charAt(i)) && !Character.isSupplementaryCodePoint(text.codePointAt(i++))) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** Rounds to the nearest value. Except in a default, the result must not become zero or another whole number. */

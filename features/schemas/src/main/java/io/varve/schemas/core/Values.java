@@ -35,7 +35,7 @@ public final class Values {
     private final BooleanSupplier isLate;
     private long responseBytes;
     // Consecutive values mostly share their schema, which may be too large for the parser's cache.
-    private int lastId;
+    private @Nullable Version lastVersion;
     private @Nullable ParsedSchema last;
     private String lastWarning = "";
 
@@ -66,15 +66,16 @@ public final class Values {
             return result.setError(invalid("the bytes do not begin with a zero byte and a schema id"))
                     .build();
         }
-        Version version = queries.find(id, "").orElse(null);
+        boolean isSame = lastVersion != null && lastVersion.id() == id;
+        Version version = isSame ? lastVersion : queries.find(id, "").orElse(null);
         if (version == null) {
             return result.setError(onMiss.apply(id).error()).build();
         }
         result.setType(version.schema().getType());
         try {
-            if (last == null || lastId != id) {
+            if (last == null || !isSame) {
                 last = queries.parse(version);
-                lastId = id;
+                lastVersion = version;
                 // A JSON payload is read without its schema.
                 String conflict =
                         version.schema().getType() == SchemaType.SCHEMA_TYPE_JSON ? null : queries.conflict(version);
@@ -83,8 +84,9 @@ public final class Values {
                         : "schema " + id + " " + conflict + ", and was read with only one of them";
             }
             result.setWarning(lastWarning);
-            return result.setJson(last.decode(value.substring(HEADER_BYTES), result::setWarning))
-                    .build();
+            String json = last.decode(value.substring(HEADER_BYTES), result::setWarning);
+            // A string would be converted twice, for its size and for its content.
+            return result.setJsonBytes(ByteString.copyFromUtf8(json)).build();
         } catch (FormatException e) {
             return result.setError(invalid("the bytes cannot be decoded with schema " + id + ": " + e.getMessage()))
                     .build();
