@@ -2,22 +2,22 @@
 package io.varve.cli.records;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.ByteArrayOutputStream;
+import com.fasterxml.jackson.core.io.SerializedString;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Converts each row of a CSV table to a JSON object. A type is never inferred from a cell, so 007 stays a string. Confined to one thread. */
 final class CsvInput implements RecordSource {
-    private static final Pattern NUMBER = Pattern.compile("-?(0|[1-9]\\d*)(\\.\\d+)?([eE][-+]?\\d+)?");
+    private static final Pattern NUMBER = Pattern.compile("-?(?:0|[1-9]\\d*)(?:\\.\\d+)?(?:[eE][-+]?\\d+)?");
     private static final Pattern MAYBE_THOUSANDS = Pattern.compile("-?[1-9]\\d{0,2}\\.\\d{3}");
     private static final String NUMBER_OR_DATE = "-?\\d[\\d.,:/ TZ+-]*";
     private static final String RENAME = "name all columns with --columns A,B,C --header-line ";
@@ -28,11 +28,25 @@ final class CsvInput implements RecordSource {
     private final @Nullable List<String> header;
     private final long headerLine;
     private final List<String> names;
-    /** For each column, the names of the JSON types that it may have. */
-    private final List<Set<String>> types = new ArrayList<>();
+    private final List<Column> columns = new ArrayList<>();
+    private final JsonWriter writer = new JsonWriter();
+    private final Matcher number = NUMBER.matcher("");
 
     private @Nullable List<String> previous;
     private long laterRows;
+
+    /** A column, with the JSON types that its cells may have. */
+    private record Column(
+            SerializedString name, boolean isNullable, boolean isString, boolean isNumber, boolean isBoolean) {
+        Column(String name, Set<String> types) {
+            this(
+                    new SerializedString(name),
+                    types.contains("null"),
+                    types.contains("string"),
+                    types.contains("number"),
+                    types.contains("boolean"));
+        }
+    }
 
     /** @param schemaTypes gives the types of a column that {@code --types} does not name */
     CsvInput(TextInput text, CsvOptions options, Function<String, Set<String>> schemaTypes, Consumer<String> notices)
@@ -55,7 +69,7 @@ final class CsvInput implements RecordSource {
                 throw new InvalidInputException("two columns are named '" + name + "'", RENAME + headerLine);
             }
             CsvOptions.Type given = options.types.get(name);
-            types.add(given == null ? schemaTypes.apply(name) : Set.of(given.word(), "null"));
+            columns.add(new Column(name, given == null ? schemaTypes.apply(name) : Set.of(given.word(), "null")));
         }
         for (String name : options.types.keySet()) {
             if (!names.isEmpty() && !seen.contains(name)) {
@@ -84,23 +98,21 @@ final class CsvInput implements RecordSource {
                     "has " + cells.size() + (cells.size() == 1 ? " cell" : " cells") + " instead of " + names.size(),
                     "give each row one cell for each column, and quote a cell that contains the separator");
         }
-        ByteArrayOutputStream value = new ByteArrayOutputStream();
-        try (JsonGenerator json = ObjectInput.JSON.createGenerator(value)) {
-            json.writeStartObject();
-            for (int i = 0; i < cells.size(); i++) {
-                if (!names.get(i).isEmpty()) {
-                    write(json, names.get(i), types.get(i), cells.get(i));
-                } else if (!cells.get(i).isEmpty()) {
-                    throw misfit("has a value in column " + (i + 1) + ", which has no name", RENAME + headerLine);
-                }
+        JsonGenerator json = writer.generator();
+        json.writeStartObject();
+        for (int i = 0; i < cells.size(); i++) {
+            if (!names.get(i).isEmpty()) {
+                write(json, columns.get(i), cells.get(i));
+            } else if (!cells.get(i).isEmpty()) {
+                throw misfit("has a value in column " + (i + 1) + ", which has no name", RENAME + headerLine);
             }
-            json.writeEndObject();
         }
+        json.writeEndObject();
         if (previous != null && ++laterRows == 1 && mayBeUnits(previous, cells)) {
             notices.accept("the first row may hold units or a second header, but it is sent as a record");
         }
         previous = cells;
-        return InputRecord.ofLine(rows.line(), null, value.toByteArray());
+        return InputRecord.ofLine(rows.line(), null, writer.take());
     }
 
     /** Returns whether the first row has no number, and has text above a number of the second. */
@@ -111,23 +123,26 @@ final class CsvInput implements RecordSource {
     }
 
     /** A cell that fits none of the schema's types remains a string, which the schema accepts, as for a date, or refuses in its own terms. */
-    private void write(JsonGenerator json, String name, Set<String> allowed, String cell) throws IOException {
-        if (cell.isEmpty() && allowed.contains("null")) {
-            json.writeNullField(name);
-        } else if (allowed.contains("string")) {
-            json.writeStringField(name, cell);
-        } else if (allowed.contains("number")
-                && NUMBER.matcher(withPoint(name, cell)).matches()) {
-            json.writeFieldName(name);
-            json.writeNumber(withPoint(name, cell));
-        } else if (allowed.contains("boolean") && cell.toLowerCase(Locale.ROOT).matches("true|false")) {
-            json.writeBooleanField(name, Boolean.parseBoolean(cell));
+    private void write(JsonGenerator json, Column column, String cell) throws IOException {
+        String name = column.name().getValue();
+        if (cell.isEmpty() && !column.isNullable() && !column.isString()) {
+            return;
+        }
+        json.writeFieldName(column.name());
+        if (cell.isEmpty() && column.isNullable()) {
+            json.writeNull();
+        } else if (column.isString()) {
+            json.writeString(cell);
+        } else if (column.isNumber() && number.reset(withPoint(name, cell)).matches()) {
+            json.writeNumber(number.group());
+        } else if (column.isBoolean() && (cell.equalsIgnoreCase("true") || cell.equalsIgnoreCase("false"))) {
+            json.writeBoolean(Boolean.parseBoolean(cell));
         } else if (options.types.containsKey(name)) {
-            throw allowed.contains("number")
+            throw column.isNumber()
                     ? invalidCell(name, cell, "is not a number", numberHint(cell))
                     : invalidCell(name, cell, "is not true or false", "correct it, or omit the type");
-        } else if (!cell.isEmpty()) {
-            json.writeStringField(name, cell);
+        } else {
+            json.writeString(cell);
         }
     }
 

@@ -62,6 +62,7 @@ final class CsvRows {
         }
         separator = declared != null ? declared : first == null ? ',' : detectSeparator(first, lines);
         lines.reset();
+        lines.mark(0); // The reader would otherwise copy all that follows the mark for each chunk.
         parser = new CsvFactory().enable(CsvParser.Feature.TRIM_SPACES).createParser(lines);
         parser.setSchema(CsvSchema.emptySchema().withColumnSeparator(separator));
     }
@@ -102,7 +103,8 @@ final class CsvRows {
     @Nullable
     List<String> next() throws IOException {
         List<String> cells = new ArrayList<>();
-        while (cells.stream().allMatch(String::isEmpty)) {
+        boolean isEmpty = true;
+        while (isEmpty) {
             cells.clear();
             if (parser.currentToken() == JsonToken.VALUE_STRING) {
                 parser.nextToken(); // The end of the previous row.
@@ -115,6 +117,7 @@ final class CsvRows {
                 }
                 while (parser.nextToken() == JsonToken.VALUE_STRING && cells.size() <= MAX_COLUMNS) {
                     cells.add(parser.getText());
+                    isEmpty &= cells.getLast().isEmpty();
                     if (isAtLastFetchedLineEnd()) {
                         break;
                     }

@@ -6,18 +6,16 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.core.io.JsonEOFException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.varve.client.Header;
+import io.varve.client.Serde;
+import io.varve.client.errors.SerializationException;
 import io.varve.record.Murmur2;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -74,12 +72,13 @@ final class JsonInput implements RecordSource {
         this.notices = notices;
         this.objectsCommand = objectsCommand;
         JsonFactory factory = JsonFactory.builder()
-                .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
                 .streamReadConstraints(StreamReadConstraints.builder()
                         .maxStringLength(MAX_TEXT_CHARS)
                         .build())
                 .build();
-        json = new ObjectMapper(factory).createParser(in);
+        json = new ObjectMapper(factory)
+                .enable(DeserializationFeature.FAIL_ON_READING_DUP_TREE_KEY)
+                .createParser(in);
     }
 
     @Override
@@ -105,7 +104,7 @@ final class JsonInput implements RecordSource {
         } catch (JsonEOFException e) {
             throw invalid("the input ends in the middle of the record");
         } catch (JsonProcessingException e) {
-            throw invalid("it is not valid JSON: " + e.getOriginalMessage());
+            throw invalid("it is not valid JSON: " + e.getOriginalMessage().replaceFirst(" for `ObjectNode`.*", ""));
         }
     }
 
@@ -118,11 +117,11 @@ final class JsonInput implements RecordSource {
         if (!partition.isMissingNode() && !(partition.canConvertToInt() && partition.isIntegralNumber())) {
             throw invalid("\"partition\" must be an integer, not " + partition);
         }
-        byte[] key = bytes(from, "key");
+        byte[] key = bytes(from, "key", "keyBase64");
         Integer source = partition.isMissingNode() ? partitionOf(from.path("log")) : (Integer) partition.intValue();
         return new InputRecord(
                 key,
-                bytes(from, "value"),
+                bytes(from, "value", "valueBase64"),
                 source == null ? null : target(from, key, source),
                 timestampOf(from),
                 headers(from.path("headers")),
@@ -198,16 +197,16 @@ final class JsonInput implements RecordSource {
             if (key == null) {
                 throw invalid("a header has no \"key\"");
             }
-            headers.add(RecordSource.header(key, bytes(header, "value")));
+            headers.add(RecordSource.header(key, bytes(header, "value", "valueBase64")));
         }
         return headers;
     }
 
-    private byte @Nullable [] bytes(JsonNode from, String name) throws IOException {
+    private byte @Nullable [] bytes(JsonNode from, String name, String binaryName) throws IOException {
         JsonNode text = from.path(name);
-        JsonNode binary = from.path(name + "Base64");
+        JsonNode binary = from.path(binaryName);
         if (!text.isMissingNode() && !binary.isMissingNode()) {
-            throw invalid("it has both \"" + name + "\" and \"" + name + "Base64\"");
+            throw invalid("it has both \"" + name + "\" and \"" + binaryName + "\"");
         }
         if (binary.isTextual()) {
             return binary.binaryValue();
@@ -224,11 +223,8 @@ final class JsonInput implements RecordSource {
 
     private byte[] utf8(String name, String text) throws IOException {
         try {
-            ByteBuffer bytes = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
-            byte[] exact = new byte[bytes.remaining()];
-            bytes.get(exact);
-            return exact;
-        } catch (CharacterCodingException e) {
+            return Serde.string().serialize("", text);
+        } catch (SerializationException e) {
             throw invalid("\"" + name + "\" contains an incomplete character (a lone surrogate)");
         }
     }

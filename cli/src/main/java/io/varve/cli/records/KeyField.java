@@ -7,9 +7,9 @@ import com.fasterxml.jackson.core.filter.FilteringParserDelegate;
 import com.fasterxml.jackson.core.filter.JsonPointerBasedFilter;
 import com.fasterxml.jackson.core.filter.TokenFilter;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.varve.client.Serde;
+import io.varve.client.errors.SerializationException;
 import java.io.IOException;
-import java.nio.charset.CharsetEncoder;
-import java.nio.charset.StandardCharsets;
 import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
@@ -20,14 +20,14 @@ final class KeyField implements RecordSource {
     private final TokenFilter filter;
     private final boolean optional;
     private final boolean asJson;
-    private final CharsetEncoder utf8 = StandardCharsets.UTF_8.newEncoder();
+    private final JsonWriter writer = new JsonWriter();
 
     /**
      * @param name a field's name, or a JSON Pointer
      * @param optional whether the field may be missing, null or empty
      * @param asJson whether a string keeps its quotes, which a key's schema expects
      */
-    KeyField(RecordSource source, String name, boolean optional, boolean asJson) {
+    KeyField(RecordSource source, String name, boolean optional, boolean asJson) throws IOException {
         this.source = source;
         this.name = name;
         this.filter = new JsonPointerBasedFilter(
@@ -45,7 +45,7 @@ final class KeyField implements RecordSource {
 
     private byte @Nullable [] key(byte[] value, long line) throws IOException {
         try (JsonParser field = new FilteringParserDelegate(
-                ObjectInput.JSON.createParser(value), filter, TokenFilter.Inclusion.ONLY_INCLUDE_ALL, false)) {
+                JsonWriter.JSON.createParser(value), filter, TokenFilter.Inclusion.ONLY_INCLUDE_ALL, false)) {
             JsonToken token = field.nextToken();
             if (token == null || token == JsonToken.VALUE_NULL || field.getTextLength() == 0) {
                 if (optional) {
@@ -58,13 +58,11 @@ final class KeyField implements RecordSource {
                         "check --key-field, or give such records a default key with -k KEY");
             }
             if (token != JsonToken.VALUE_STRING || asJson) {
-                return ObjectInput.compact(field);
+                return writer.compact(field);
             }
-            if (!utf8.canEncode(field.getText())) {
-                throw new InvalidInputException(
-                        noKey(line) + "contains an incomplete character", "correct its \\u escape");
-            }
-            return field.getText().getBytes(StandardCharsets.UTF_8);
+            return Serde.string().serialize("", field.getText());
+        } catch (SerializationException e) {
+            throw new InvalidInputException(noKey(line) + "contains an incomplete character", "correct its \\u escape");
         }
     }
 

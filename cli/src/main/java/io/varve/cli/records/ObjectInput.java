@@ -1,30 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.core.io.JsonEOFException;
-import com.fasterxml.jackson.core.json.JsonWriteFeature;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** Reads JSON objects, one after another or in an array, as the values of records. Confined to one thread. */
 final class ObjectInput implements RecordSource {
-    static final JsonFactory JSON = JsonFactory.builder()
-            .enable(JsonWriteFeature.COMBINE_UNICODE_SURROGATES_IN_UTF8)
-            .build();
-
+    private final JsonWriter writer = new JsonWriter();
     private final TextInput text;
     private final JsonParser parser;
 
     ObjectInput(TextInput text) throws IOException {
         this.text = text;
-        parser = JSON.createParser(text).enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION.mappedFeature());
+        parser =
+                JsonWriter.JSON.createParser(text).enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION.mappedFeature());
     }
 
     @Override
@@ -47,7 +41,7 @@ final class ObjectInput implements RecordSource {
                         "use -f csv for CSV, or -f '%v\\n' to send each line unchanged");
             }
             text.beginRecord(line);
-            return InputRecord.ofLine(line, null, compact(parser));
+            return InputRecord.ofLine(line, null, writer.compact(parser));
         } catch (JsonProcessingException e) {
             // The library's messages end with advice for programmers.
             String cause = e instanceof JsonEOFException
@@ -58,20 +52,5 @@ final class ObjectInput implements RecordSource {
                             + cause,
                     "correct it, or use -f csv if the input is CSV");
         }
-    }
-
-    /** Copies the value at the parser's position without white space. A number keeps its spelling, so it loses no digit. */
-    static byte[] compact(JsonParser from) throws IOException {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (JsonGenerator to = JSON.createGenerator(bytes)) {
-            do {
-                if (from.currentToken().isNumeric()) {
-                    to.writeNumber(from.getText());
-                } else {
-                    to.copyCurrentEvent(from);
-                }
-            } while (!to.getOutputContext().inRoot() && from.nextToken() != null);
-        }
-        return bytes.toByteArray();
     }
 }

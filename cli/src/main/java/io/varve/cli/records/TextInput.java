@@ -26,6 +26,9 @@ final class TextInput extends Reader {
     /** This noncharacter marks invalid bytes. A decoder that throws would lose the text before them, and with it the line number. */
     private static final char INVALID = '\uffff';
 
+    private static final char MARK = '\ufeff';
+    private static final char CTRL_Z = '\u001a';
+
     private final Charset charset;
     private final Reader decoded;
     private char previous = '\n';
@@ -66,20 +69,34 @@ final class TextInput extends Reader {
         }
         int read = decoded.read(target, offset, Math.min(length, CHUNK_CHARS));
         int end = offset;
-        for (int i = offset; i < offset + read && invalid == null; i++) {
-            char next = target[i];
-            // UTF-16 without a mark is valid UTF-8, with a NUL beside each letter.
-            invalid = next == INVALID ? "an invalid byte" : next == 0 ? "a NUL character" : null;
-            // Concatenated files have a byte-order mark each, and DOS tools end a file with Ctrl-Z.
-            boolean mark = (next == '\ufeff' || next == '\u001a') && (previous == '\n' || previous == '\r');
-            if (invalid == null && !mark) {
-                line += next == '\r' || (next == '\n' && previous != '\r') ? 1 : 0;
-                target[end++] = next;
-                previous = next;
+        for (int i = offset; i < offset + read && invalid == null; ) {
+            int plain = i;
+            while (i < offset + read && target[i] > CTRL_Z && target[i] < MARK) {
+                i++;
+            }
+            if (i > plain) {
+                System.arraycopy(target, plain, target, end, i - plain);
+                end += i - plain;
+                previous = target[end - 1];
+            } else if (accepts(target[i++])) {
+                target[end++] = previous;
             }
         }
         recordChars += read;
         return read <= 0 ? read : end > offset ? end - offset : read(target, offset, length);
+    }
+
+    /** Checks a character that may end a line or the text, and returns whether it belongs to the text. */
+    private boolean accepts(char next) {
+        // UTF-16 without a mark is valid UTF-8, with a NUL beside each letter.
+        invalid = next == INVALID ? "an invalid byte" : next == 0 ? "a NUL character" : null;
+        // Concatenated files have a byte-order mark each, and DOS tools end a file with Ctrl-Z.
+        if (invalid != null || ((next == MARK || next == CTRL_Z) && (previous == '\n' || previous == '\r'))) {
+            return false;
+        }
+        line += next == '\r' || (next == '\n' && previous != '\r') ? 1 : 0;
+        previous = next;
+        return true;
     }
 
     @Override

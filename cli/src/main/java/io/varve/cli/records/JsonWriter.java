@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.varve.cli.records;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.json.JsonWriteFeature;
+import com.fasterxml.jackson.core.util.ByteArrayBuilder;
+import java.io.IOException;
+
+/** Writes JSON values one after another, each into an array of its own. It cannot be used after a failure. Confined to one thread. */
+final class JsonWriter {
+    static final JsonFactory JSON = JsonFactory.builder()
+            .enable(JsonWriteFeature.COMBINE_UNICODE_SURROGATES_IN_UTF8)
+            .build()
+            .setRootValueSeparator(null);
+
+    private final ByteArrayBuilder bytes = new ByteArrayBuilder();
+    private final JsonGenerator generator;
+
+    JsonWriter() throws IOException {
+        generator = JSON.createGenerator(bytes);
+    }
+
+    JsonGenerator generator() {
+        return generator;
+    }
+
+    /** Returns what the generator has written since the last call. */
+    byte[] take() throws IOException {
+        generator.flush();
+        byte[] value = bytes.toByteArray();
+        bytes.reset();
+        return value;
+    }
+
+    /** Copies the value at the parser's position without white space. A number keeps its spelling, so it loses no digit. */
+    byte[] compact(JsonParser from) throws IOException {
+        do {
+            if (from.currentToken().isNumeric()) {
+                generator.writeNumber(from.getTextCharacters(), from.getTextOffset(), from.getTextLength());
+            } else {
+                generator.copyCurrentEvent(from);
+            }
+        } while (!generator.getOutputContext().inRoot() && from.nextToken() != null);
+        return take();
+    }
+}
