@@ -241,7 +241,8 @@ final class LogTailCheck {
         return good.stream().max(Comparator.comparingLong(LogTailCheck::indexOf));
     }
 
-    private static long indexOf(Path snapshot) {
+    /** Returns the last entry that a snapshot covers, or -1 for any other file. */
+    static long indexOf(Path snapshot) {
         var matcher = SNAPSHOT.matcher(snapshot.getFileName().toString());
         return matcher.matches() ? Long.parseLong(matcher.group(2)) : NONE;
     }

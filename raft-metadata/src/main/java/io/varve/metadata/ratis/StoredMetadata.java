@@ -14,6 +14,9 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /** Reads as much metadata as a voter's files still give, for tools. It takes no lock and changes nothing. Stateless. */
 public final class StoredMetadata {
+    /** @param index the last entry that it covers, which is after the image's if that entry holds no command */
+    private record Snapshot(MetadataImage image, long index) {}
+
     private StoredMetadata() {}
 
     /**
@@ -27,11 +30,12 @@ public final class StoredMetadata {
         if (group.isEmpty() || !Files.isDirectory(group.get().resolve("current"))) {
             return MetadataImage.EMPTY;
         }
-        MetadataImage image = newestSnapshot(group.get().resolve("sm"));
+        Snapshot snapshot = newestSnapshot(group.get().resolve("sm"));
+        MetadataImage image = snapshot.image();
         MetadataMachine machine = new MetadataMachine();
         long next = -1;
         for (LogSegmentFile segment : LogSegmentFile.in(group.get().resolve("current"))) {
-            if (next >= 0 && segment.first() > Math.max(next, image.index() + 1)) {
+            if (next >= 0 && segment.first() > Math.max(next, snapshot.index() + 1)) {
                 break;
             }
             next = segment.first();
@@ -48,14 +52,15 @@ public final class StoredMetadata {
         return image;
     }
 
-    private static MetadataImage newestSnapshot(Path snapshots) throws IOException {
-        MetadataImage newest = MetadataImage.EMPTY;
+    private static Snapshot newestSnapshot(Path snapshots) throws IOException {
+        Snapshot newest = new Snapshot(MetadataImage.EMPTY, -1);
         try (Stream<Path> files = Files.isDirectory(snapshots) ? Files.list(snapshots) : Stream.empty()) {
-            for (Path file : files.filter(one -> one.toString().matches(".*snapshot\\.\\d+_\\d+"))
-                    .toList()) {
+            for (Path file : files.toList()) {
+                long index = LogTailCheck.indexOf(file);
                 try {
-                    MetadataImage image = SnapshotCodec.decode(Files.readAllBytes(file));
-                    newest = image.index() > newest.index() ? image : newest;
+                    if (index > newest.index()) {
+                        newest = new Snapshot(SnapshotCodec.decode(Files.readAllBytes(file)), index);
+                    }
                 } catch (SnapshotCodec.SnapshotException damaged) {
                     continue; // An older snapshot and the log may still have the names.
                 }

@@ -111,6 +111,25 @@ class InterruptedWorkTest {
                 "fourth");
     }
 
+    /** The entries that begin a term hold no command, so the snapshot covers more of the log than its image has applied. */
+    @Test
+    void shouldLetToolsReadTheLogBehindASegmentThatPurgeHasMissed(@TempDir Path running) throws Exception {
+        Voter.copy(late, running);
+        Voter.lead(running).close();
+        try (var voter = Voter.lead(running)) {
+            voter.quorum.snapshot().join();
+            voter.create("fifth");
+            Path root = after(running, current -> {
+                List<LogSegmentFile> segments = LogSegmentFile.in(current);
+                for (LogSegmentFile purged : segments.subList(1, segments.size() - 1)) {
+                    purged.delete();
+                }
+            });
+
+            assertThat(StoredMetadata.read(root).topic("fifth")).isPresent();
+        }
+    }
+
     /** A snapshot was installed, and the log that it replaces is still there. */
     @Test
     void shouldStartWhenLogEndsBeforeTheSnapshot() throws Exception {
