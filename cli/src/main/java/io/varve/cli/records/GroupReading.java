@@ -175,8 +175,7 @@ final class GroupReading {
 
     /** Prints the records, and returns the offsets to commit. */
     private Map<TopicPartition, OffsetAndMetadata> print(ConsumerRecords<byte[], byte[]> records) {
-        // A close commits as far as a loop has passed the poll, but nothing of a copy, whose records may not have been
-        // flushed.
+        // Iterating over the poll itself would let a close commit records that are not printed yet.
         List<ConsumerRecord<byte[], byte[]>> copy = new ArrayList<>();
         records.partitions().forEach(partition -> copy.addAll(records.records(partition)));
         List<ConsumerRecord<byte[], byte[]>> wanted =

@@ -6,11 +6,14 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.util.MinimalPrettyPrinter;
 import io.varve.client.ConsumerRecord;
 import io.varve.client.Header;
-import io.varve.client.Serde;
-import io.varve.client.errors.SerializationException;
 import io.varve.record.Murmur2;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.CharsetDecoder;
+import java.nio.charset.CodingErrorAction;
+import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +24,10 @@ import org.jspecify.annotations.Nullable;
 final class JsonPrinter implements RecordPrinter {
     private final JsonGenerator json;
     private final boolean lines;
+    private final CharsetDecoder utf8 = StandardCharsets.UTF_8
+            .newDecoder()
+            .onMalformedInput(CodingErrorAction.REPORT)
+            .onUnmappableCharacter(CodingErrorAction.REPORT);
     private boolean began;
 
     private JsonPrinter(OutputStream out, boolean lines) throws IOException {
@@ -103,8 +110,8 @@ final class JsonPrinter implements RecordPrinter {
             return;
         }
         try {
-            json.writeStringField(name, Serde.string().deserialize("", content));
-        } catch (SerializationException e) {
+            json.writeStringField(name, utf8.decode(ByteBuffer.wrap(content)).toString());
+        } catch (CharacterCodingException e) {
             json.writeBinaryField(name + "Base64", content);
         }
     }

@@ -99,7 +99,7 @@ final class RecordEncoder {
 
     void flush() {
         advance();
-        advance();
+        advance(); // passes on what the first call has started
     }
 
     /** Starts to encode the pending records, and passes on the batch before them. A failure discards both. */

@@ -117,7 +117,7 @@ public final class Produce implements Handler<ProduceRequestData> {
     private static final class Response {
         private final Call call;
         private final Appender appender;
-        private final boolean retriesSafely; // KafkaJS does not
+        private final boolean retriesSafely; // KafkaJS can drop records when it retries.
         private final Acks acks;
         private final int timeoutMs;
         private final @Nullable String transactionalId;

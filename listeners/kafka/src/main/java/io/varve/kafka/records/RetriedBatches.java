@@ -35,7 +35,7 @@ final class RetriedBatches {
         return successors.remove(batch.key(), batch);
     }
 
-    /** The earlier batch may also have failed on another node, or its failure may still be on its way here. Only a repetition rules that out. */
+    /** Returns whether the batch is out of order for the first time. Its predecessor may then have failed on another node. */
     synchronized boolean isFirstGap(Batch batch) {
         boolean isFirst = gaps.add(new Batch(batch.key(), 0, batch.epoch(), batch.sequence()));
         if (gaps.size() > ENTRIES_MAX) {
