@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.varve.client.errors.InvalidGroupIdException;
+import io.varve.client.internal.consume.StreamConsumer;
 import io.varve.proto.v1.ErrorReason;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -252,6 +254,36 @@ class ListenTest extends GroupFixture {
             await().until(() -> second.stats().done() >= 2);
             awaitCommitted(T1, 3);
             assertThat(seen).containsExactly("first v0", "second v1", "second v2");
+        }
+    }
+
+    /** The thread that ends the calls requests the commit, and may be descheduled before it has. */
+    @Test
+    void shouldLeaveTheGroupOnlyAfterTheLastCommitOfARevokedPartition() {
+        send(1, 0, 1);
+        CompletableFuture<Void> calls = new CompletableFuture<>();
+        CompletableFuture<Void> revoked = new CompletableFuture<>();
+        var first = (StreamConsumer<String, String>) consumer().build();
+        first.subscribe(List.of("t"), new RebalanceListener() {
+            @Override
+            public void onRevoked(Collection<TopicPartition> partitions) {
+                if (partitions.contains(T1)) {
+                    first.releaseAfter(calls);
+                    revoked.complete(null);
+                }
+            }
+        });
+        read(first, 1);
+        try (Subscription _ = consumer().listen("t", r -> seen.add(r.value()), SOON)) {
+            pollUntil(first, revoked::isDone);
+            Thread closer = Thread.ofPlatform().start(first::close);
+            await().until(() -> closer.getState() == Thread.State.TIMED_WAITING || !closer.isAlive());
+            calls.complete(null);
+
+            send(1, 1, 2);
+            awaitCommitted(T1, 2);
+            assertThat(seen).containsExactly("v1");
+            await().until(() -> !closer.isAlive());
         }
     }
 

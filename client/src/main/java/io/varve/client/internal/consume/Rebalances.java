@@ -15,6 +15,7 @@ import io.varve.client.internal.position.ReaderCore;
 import io.varve.proto.Uuids;
 import io.varve.proto.v1.GroupSubscription;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -49,6 +50,9 @@ final class Rebalances {
 
     /** What the listener has passed to {@link #releaseAfter} during the current revocation. */
     private @Nullable CompletableFuture<Void> lastCalls;
+
+    /** The commits that follow such calls. Another thread requests them, so they may not be pending yet. */
+    private final List<CompletableFuture<Void>> lastCommits = new ArrayList<>();
 
     private boolean inListener;
     private boolean losing;
@@ -152,9 +156,11 @@ final class Rebalances {
         if (pending == null) {
             release(member, partitions);
         } else {
-            var unused = pending.thenCompose(ended -> offsets.commitLast(
-                            owner, positions, context.settings().requestTimeout()))
-                    .thenRun(() -> release(member, partitions));
+            var committed = pending.thenCompose(ended ->
+                    offsets.commitLast(owner, positions, context.settings().requestTimeout()));
+            lastCommits.removeIf(CompletableFuture::isDone);
+            lastCommits.add(committed);
+            var unused = committed.thenRun(() -> release(member, partitions));
         }
     }
 
@@ -177,7 +183,9 @@ final class Rebalances {
         } else if (!all.isEmpty()) {
             revoke(all);
         }
-        await(offsets.pendingCommits(), COMMIT_TIMEOUT);
+        lastCommits.add(offsets.pendingCommits());
+        await(CompletableFuture.allOf(lastCommits.toArray(CompletableFuture<?>[]::new)), COMMIT_TIMEOUT);
+        lastCommits.clear();
         listener = null;
         var unused = membership.leave();
     }

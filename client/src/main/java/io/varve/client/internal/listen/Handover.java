@@ -23,7 +23,7 @@ final class Handover {
         this.partitions = partitions;
         var unused = CompletableFuture.allOf(
                         partitions.stream().map(RunningCalls::abandon).toArray(CompletableFuture<?>[]::new))
-                .thenRun(this::finish);
+                .thenRun(() -> ended.complete(null));
     }
 
     /**
@@ -43,11 +43,6 @@ final class Handover {
                         limit);
             }
         });
-        finish();
-    }
-
-    /** When this returns, the commit of the last offsets has been requested, even if another thread came first. */
-    private synchronized void finish() {
         ended.complete(null);
     }
 }

@@ -237,6 +237,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
     @Override
     public void onLost(Collection<TopicPartition> partitions) {
         take(partitions).forEach(RunningCalls::abandon);
+        handovers.forEach(handover -> handover.ended.complete(null)); // Their commits would be refused too.
     }
 
     private Handover handOver(Collection<TopicPartition> partitions) {
