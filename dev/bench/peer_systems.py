@@ -7,7 +7,7 @@ import subprocess
 
 from cluster import HOME, Cluster
 
-KAFKA = "4.3.1"
+KAFKA = "4.4.0"
 KAFKA_PORT = 9092 - 7171  # from a local node's first port to its listener for Kafka's protocol
 LIB = f"{HOME}/integration-tests/target/peer/{KAFKA}"
 JAVA_QUIET = "-Dorg.slf4j.simpleLogger.defaultLogLevel=off"  # Logging must not take time from a load generator.
