@@ -5,11 +5,13 @@ import io.varve.loop.Loop;
 import io.varve.loop.LoopThread;
 import io.varve.replication.port.NodePush;
 import io.varve.replication.port.ReplicationCounters;
+import io.varve.replication.protocol.LinkId;
 import io.varve.storage.TailBudget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,7 +37,7 @@ public final class LoopGroup implements AutoCloseable {
         }
         TailBudget tail = new TailBudget(tailCacheBytes);
         for (int i = 0; i < loops; i++) {
-            this.loops.add(new PartitionLoop("partition-loop-" + i, factory, tail, push));
+            this.loops.add(new PartitionLoop(i, factory, tail, push));
         }
     }
 
@@ -55,18 +57,27 @@ public final class LoopGroup implements AutoCloseable {
 
     // ---- events for all replicas, including those that are opened later
 
-    public void linkUp(int node) {
-        loops.forEach(loop -> loop.post(() -> loop.replicas().linkUp(node)));
+    public void linkUp(LinkId link) {
+        onLoopsOf(link, loop -> loop.replicas().linkUp(link.node()));
     }
 
-    /** Reports that the link to a node is down, which ends all sessions on it. */
-    public void linkDown(int node) {
-        loops.forEach(loop -> loop.post(() -> loop.replicas().linkDown(node)));
+    /** Reports that a link is down, which ends all sessions on it. */
+    public void linkDown(LinkId link) {
+        onLoopsOf(link, loop -> loop.replicas().linkDown(link.node()));
     }
 
     /** Reports a heartbeat from a node (P23). */
-    public void linkHeard(int node) {
-        loops.forEach(loop -> loop.post(() -> loop.linkHeard(node)));
+    public void linkHeard(LinkId link) {
+        onLoopsOf(link, loop -> loop.linkHeard(link.node()));
+    }
+
+    private void onLoopsOf(LinkId link, Consumer<PartitionLoop> event) {
+        for (int i = 0; i < loops.size(); i++) {
+            PartitionLoop loop = loops.get(i);
+            if (link.carries(i)) {
+                loop.post(() -> event.accept(loop));
+            }
+        }
     }
 
     /**

@@ -15,11 +15,16 @@ import java.util.Map;
  * <i>Confined to the partition loop.</i>
  */
 final class LoopOutbox {
+    private final int loop;
     private final Map<Integer, List<PeerPort.Outgoing>> messages = new LinkedHashMap<>();
     private PeerPort port = PeerPort.NONE;
     private List<PeerPort.Answer> answers = new ArrayList<>();
     private List<PeerPort.Proposal> proposals = new ArrayList<>();
     private boolean holdsMessages;
+
+    LoopOutbox(int loop) {
+        this.loop = loop;
+    }
 
     /** Sets the port, which must be the same for all partitions of the loop. */
     void connect(PeerPort to) {
@@ -52,7 +57,7 @@ final class LoopOutbox {
         if (holdsMessages) {
             holdsMessages = false;
             for (Map.Entry<Integer, List<PeerPort.Outgoing>> each : messages.entrySet()) {
-                port.send(each.getKey(), each.getValue());
+                port.send(each.getKey(), loop, each.getValue());
             }
             messages.clear();
         }

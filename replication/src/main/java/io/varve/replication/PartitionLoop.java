@@ -37,15 +37,16 @@ public final class PartitionLoop implements AutoCloseable {
     private final Set<LoopMember> ticking = new LinkedHashSet<>();
     private final Map<Integer, Long> heartbeatsSinceTick = new TreeMap<>();
     private final LoopReplicas replicas = new LoopReplicas();
-    private final LoopOutbox outbox = new LoopOutbox();
+    private final LoopOutbox outbox;
     private final TailCache tailCache;
     private final NodePush push;
     private final Loop loop;
     private boolean isTickScheduled; // whether the next tick is scheduled
     private boolean closed;
 
-    PartitionLoop(String name, Loop.Factory loops, TailBudget tail, NodePush push) {
-        this.name = name;
+    PartitionLoop(int index, Loop.Factory loops, TailBudget tail, NodePush push) {
+        this.name = "partition-loop-" + index;
+        this.outbox = new LoopOutbox(index);
         this.push = push;
         this.loop = loops.open(name, this::endOfTurn);
         this.tailCache = tail.open(loop::post);

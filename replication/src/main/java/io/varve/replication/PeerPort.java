@@ -17,7 +17,7 @@ public interface PeerPort {
     /** Discards every message, for a node without peers. */
     PeerPort NONE = new PeerPort() {
         @Override
-        public void send(int node, List<Outgoing> messages) {
+        public void send(int node, int loop, List<Outgoing> messages) {
             messages.forEach(Outgoing::release);
         }
 
@@ -55,10 +55,10 @@ public interface PeerPort {
      */
     record Proposal(Partition partition, InSyncProposal proposal) {}
 
-    /** Sends messages to one node, in order. Takes ownership of the chunks of appends. */
-    void send(int node, List<Outgoing> messages);
+    /** Sends messages to one node, in order, on the link of the partition loop with this index. Takes ownership of the chunks of appends. */
+    void send(int node, int loop, List<Outgoing> messages);
 
-    /** Passes responses to the inbox, in order. */
+    /** Passes responses to their inboxes, in order. */
     void answer(List<Answer> answers);
 
     /** Sends ISR changes to the controller. */

@@ -20,7 +20,7 @@ class PartitionLoopTest {
     private final Deque<Runnable> scheduled = new ArrayDeque<>();
     private final List<String> told = new ArrayList<>();
     private final PartitionLoop loop =
-            new PartitionLoop("loop", (name, endOfTurn, onFailure) -> new ByHand(), new TailBudget(0), new NodePush());
+            new PartitionLoop(0, (name, endOfTurn, onFailure) -> new ByHand(), new TailBudget(0), new NodePush());
     private long delayNanos;
     private long now;
 

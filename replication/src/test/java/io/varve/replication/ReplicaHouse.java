@@ -205,7 +205,7 @@ final class ReplicaHouse implements AutoCloseable {
     /** Lets a test play the leader of a partition. */
     private static final class AnswersOnly implements PeerPort {
         @Override
-        public void send(int node, List<Outgoing> messages) {
+        public void send(int node, int loop, List<Outgoing> messages) {
             messages.forEach(Outgoing::release);
         }
 

@@ -42,7 +42,8 @@ final class PushStep implements NodeStep {
         NodeIdentity self = new NodeIdentity(
                 base.data().directory().identity().clusterId(), nodeId, UUID.randomUUID(), ProtocolRange.CURRENT);
         PushSettings settings = PushSettings.forBatchesUpTo(MemoryPlan.BATCH_BYTES_MAX, "varve-node/" + Release.VERSION)
-                .scaled(base.config().cluster().membership().timeoutFactor());
+                .scaled(base.config().cluster().membership().timeoutFactor())
+                .forLoops(base.config().threads().partitionLoops(), MemoryPlan.CURRENT);
         GrpcPeers transport = new GrpcPeers(
                 base.threads().network(),
                 base.peers().channels()::address,

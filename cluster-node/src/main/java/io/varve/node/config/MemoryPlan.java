@@ -4,6 +4,7 @@ package io.varve.node.config;
 import io.netty.util.internal.PlatformDependent;
 import io.varve.broker.admin.BatchLimit;
 import io.varve.record.Sizes;
+import io.varve.replication.port.PushBudget;
 
 /**
  * Divides the JVM's two limits into the default sizes of a node's budgets (ADR 15). The direct memory that it leaves is for unread frames, Raft,
@@ -66,9 +67,14 @@ public record MemoryPlan(long heapBytes, long directBytes) {
         return Math.min(directBytes / 16, 32 * MIB);
     }
 
+    /** With several links, only the sender's push budget limits what a peer makes this node hold. */
+    public boolean hasRoomForSeveralLinks() {
+        return directBytes / 16 >= PushBudget.PEER_BYTES_MAX;
+    }
+
     /** Returns the direct memory that a node with two peers holds for replication beyond its other budgets. */
     public long replicationBytes() {
-        return catchUpPushBytes() + 2 * streamInFlightBytes();
+        return catchUpPushBytes() + 2 * (hasRoomForSeveralLinks() ? PushBudget.PEER_BYTES_MAX : streamInFlightBytes());
     }
 
     /** Returns the heap for the responses of all mirror links' sources (X25). It is used only while there are links. */

@@ -5,6 +5,7 @@ import io.varve.loop.Loop;
 import io.varve.node.push.PeerTransport;
 import io.varve.replication.link.LinkSettings;
 import io.varve.replication.link.PeerFrame;
+import io.varve.replication.protocol.LinkId;
 import io.varve.replication.protocol.PeerStream;
 import java.util.HashMap;
 import java.util.List;
@@ -14,9 +15,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A transport that times the heartbeats of the replication links. Only the control stream counts for round trips, because on the others a heartbeat waits behind
@@ -26,7 +30,7 @@ public final class TimedPeers implements PeerTransport {
     private final PeerTransport transport;
     private final List<Loop> loops = new CopyOnWriteArrayList<>();
 
-    /** By node and kind of stream, when the last response after the handshake arrived. A new connection does not reset it. */
+    /** By node, link and kind of stream, when the last response after the handshake arrived. A new connection does not reset it. */
     private final Map<Integer, AtomicLongArray> responseNanos = new ConcurrentHashMap<>();
 
     private Map<Integer, Long> shortestNanos = new HashMap<>(); // guarded by this
@@ -70,27 +74,44 @@ public final class TimedPeers implements PeerTransport {
 
     @Override
     public Loop open(String name, Runnable endOfTurn, Consumer<Throwable> onFailure) {
-        Loop loop = transport.open(name, endOfTurn, onFailure);
+        return watched(transport.open(name, endOfTurn, onFailure));
+    }
+
+    private Loop watched(Loop loop) {
         loops.add(loop);
         return loop;
     }
 
     @Override
-    public void serve(Inbox inbox) {
-        transport.serve(inbox);
+    public void serve(Function<Loop.Factory, Inbox> inboxes) {
+        transport.serve(
+                own -> inboxes.apply((name, endOfTurn, onFailure) -> watched(own.open(name, endOfTurn, onFailure))));
     }
 
     @Override
-    public Dialled dial(Loop loop, int node, PeerStream kind, long streamId, Events events) {
-        return transport.dial(loop, node, kind, streamId, timed(loop, node, kind, events));
+    public Dialled dial(Loop loop, LinkId link, PeerStream kind, long streamId, Events events) {
+        return transport.dial(loop, link, kind, streamId, timed(loop, link, kind, events));
     }
 
-    private Events timed(Loop loop, int node, PeerStream kind, Events events) {
-        AtomicLongArray responses = responseNanos.computeIfAbsent(
-                node,
-                id -> new AtomicLongArray(LongStream.generate(loop::nowNanos)
-                        .limit(PeerStream.values().length)
-                        .toArray()));
+    /** If the number of links has changed, all streams inherit the longest wait. */
+    private static AtomicLongArray resized(@Nullable AtomicLongArray old, int streams, long nowNanos) {
+        if (old != null && old.length() == streams) {
+            return old;
+        }
+        long waitNanos = old == null
+                ? 0
+                : IntStream.range(0, old.length())
+                        .mapToLong(i -> nowNanos - old.get(i))
+                        .max()
+                        .orElse(0);
+        return new AtomicLongArray(
+                LongStream.generate(() -> nowNanos - waitNanos).limit(streams).toArray());
+    }
+
+    private Events timed(Loop loop, LinkId link, PeerStream kind, Events events) {
+        int kinds = PeerStream.values().length;
+        AtomicLongArray responses =
+                responseNanos.compute(link.node(), (node, old) -> resized(old, link.count() * kinds, loop.nowNanos()));
         return new Events() {
             @Override
             public void onReady(Dialled stream) {
@@ -100,10 +121,10 @@ public final class TimedPeers implements PeerTransport {
             @Override
             public void onFrame(Dialled stream, PeerFrame frame) {
                 if (!(frame instanceof PeerFrame.HelloAnswer)) {
-                    responses.lazySet(kind.ordinal(), loop.nowNanos());
+                    responses.lazySet(link.number() * kinds + kind.ordinal(), loop.nowNanos());
                 }
                 if (kind == PeerStream.CONTROL && frame instanceof PeerFrame.PulseAnswer answer) {
-                    answered(node, loop.nowNanos() - answer.sentNanos());
+                    answered(link.node(), loop.nowNanos() - answer.sentNanos());
                 }
                 events.onFrame(stream, frame);
             }

@@ -62,6 +62,11 @@ public final class ReplicaMetadata {
         }
 
         @Override
+        public boolean allowsSeveralLinks() {
+            return featureLevel >= FeatureRange.SEVERAL_LINKS;
+        }
+
+        @Override
         public OptionalLong brokerEpoch(int nodeId) {
             BrokerImage broker = brokers.get(nodeId);
             return broker == null ? OptionalLong.empty() : OptionalLong.of(broker.epoch());

@@ -4,9 +4,11 @@ package io.varve.node.push;
 import io.grpc.BindableService;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
+import io.netty.channel.EventLoop;
 import io.varve.loop.Loop;
 import io.varve.node.config.HostPort;
 import io.varve.proto.internal.v1.ExchangeResponse;
+import io.varve.replication.protocol.LinkId;
 import io.varve.replication.protocol.PeerStream;
 import io.varve.transport.BufferPool;
 import io.varve.transport.BulkMethods;
@@ -14,10 +16,11 @@ import io.varve.transport.ChannelFactory;
 import io.varve.transport.EventLoops;
 import io.varve.transport.ExchangeFrame;
 import io.varve.transport.PeerTls;
-import java.util.Objects;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Function;
 
 /** Streams between nodes as calls of {@code varve.internal.v1.PeerService}. <i>Thread-safe.</i> */
 public final class GrpcPeers implements PeerTransport {
@@ -27,7 +30,8 @@ public final class GrpcPeers implements PeerTransport {
     private final PushSettings settings;
     private final ChannelFactory channels;
     private final MethodDescriptor<ExchangeFrame, ExchangeResponse> method;
-    private volatile @Nullable Inbox inbox; // volatile: set once, read by every thread that carries calls
+    private final EventLoops network;
+    private final Map<EventLoop, Inbox> inboxes = new ConcurrentHashMap<>();
 
     /** Looks up the addresses of other nodes. */
     @FunctionalInterface
@@ -37,9 +41,10 @@ public final class GrpcPeers implements PeerTransport {
         Optional<HostPort> find(int nodeId);
     }
 
-    /** @param network whose loops carry the streams */
+    /** @param network whose loops carry the streams, also those of the peer listener */
     public GrpcPeers(EventLoops network, Addresses addresses, PushSettings settings, PeerTls tls) {
         this.loops = NetworkLoop.factory(network);
+        this.network = network;
         this.addresses = addresses;
         this.settings = settings;
         this.channels = new ChannelFactory(
@@ -49,7 +54,15 @@ public final class GrpcPeers implements PeerTransport {
 
     /** Returns the service for the peer listener. It must never be exposed to clients. */
     public BindableService service() {
-        return new PeerGrpcService(method, Objects.requireNonNull(inbox), settings);
+        return new PeerGrpcService(method, this::inboxOfThisThread, settings);
+    }
+
+    private Inbox inboxOfThisThread() {
+        return inboxes.entrySet().stream()
+                .filter(each -> each.getKey().inEventLoop())
+                .findAny()
+                .orElseThrow()
+                .getValue();
     }
 
     @Override
@@ -58,8 +71,8 @@ public final class GrpcPeers implements PeerTransport {
     }
 
     @Override
-    public Dialled dial(Loop loop, int node, PeerStream kind, long streamId, Events events) {
-        Optional<HostPort> address = addresses.find(node);
+    public Dialled dial(Loop loop, LinkId link, PeerStream kind, long streamId, Events events) {
+        Optional<HostPort> address = addresses.find(link.node());
         ManagedChannel channel = address.isEmpty()
                 ? null
                 : channels.create(address.get().host(), address.get().port(), ((NetworkLoop) loop).eventLoop());
@@ -70,7 +83,9 @@ public final class GrpcPeers implements PeerTransport {
     }
 
     @Override
-    public void serve(Inbox own) {
-        inbox = own;
+    public void serve(Function<Loop.Factory, Inbox> create) {
+        network.workers()
+                .forEach(thread ->
+                        inboxes.put((EventLoop) thread, create.apply(NetworkLoop.factory((EventLoop) thread))));
     }
 }

@@ -12,8 +12,8 @@ import io.varve.transport.GrpcConnections;
 import io.varve.transport.SlowMessages;
 
 /**
- * A stream that another node has opened. Its frames are decoded and checked on the connection's event loop, and then passed to the inbox's loop.
- * Each method is <i>confined</i> to the loop that its section names.
+ * A stream that another node has opened. Its frames are decoded and checked as they arrive, and then posted to the inbox.
+ * <i>Confined</i> to the connection's thread, which also runs the inbox's loop.
  */
 final class InboundCall extends ServerCall.Listener<ExchangeFrame> implements PeerTransport.Inbound {
 
@@ -21,7 +21,7 @@ final class InboundCall extends ServerCall.Listener<ExchangeFrame> implements Pe
     private final PeerTransport.Inbox inbox;
     private final int windowBytes;
     private final long id;
-    private boolean closed; // on the inbox's loop
+    private boolean closed;
 
     InboundCall(ServerCall<ExchangeFrame, ExchangeResponse> call, PeerTransport.Inbox inbox, PushSettings settings) {
         this.call = call;
@@ -33,7 +33,7 @@ final class InboundCall extends ServerCall.Listener<ExchangeFrame> implements Pe
         SlowMessages.watch(() -> inbox.arriving(id));
     }
 
-    // ---- on the connection's event loop
+    // ---- the call's events
 
     @Override
     public void onMessage(ExchangeFrame message) {
@@ -62,7 +62,7 @@ final class InboundCall extends ServerCall.Listener<ExchangeFrame> implements Pe
         inbox.gone(id);
     }
 
-    // ---- on the inbox's loop
+    // ---- for the inbox
 
     @Override
     public void taken() {

@@ -4,7 +4,7 @@ package io.varve.node.push;
 import io.varve.loop.Loop;
 import io.varve.replication.Partition;
 import io.varve.replication.PeerDeliveries;
-import io.varve.replication.PeerPort.Answer;
+import io.varve.replication.link.AcceptedStreams;
 import io.varve.replication.link.InboxPort;
 import io.varve.replication.link.NodeIdentity;
 import io.varve.replication.link.PeerFrame;
@@ -13,7 +13,6 @@ import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PeerReplies;
 import io.varve.replication.protocol.ReplicaMessage;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -21,14 +20,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The receiving end of the links of all other nodes: a {@link PeerInbox} on one network loop. Methods say where they may
+ * The receiving end of the streams on one network thread: a {@link PeerInbox} on a loop of that thread. Methods say where they may
  * be called; the rest is <i>confined to that loop</i>.
  */
 final class InboxShell implements InboxPort, PeerTransport.Inbox {
 
     private static final Logger LOG = LoggerFactory.getLogger(InboxShell.class);
-
-    private static final int TICKS_WHILE_QUIET = 5;
 
     private final PushDependencies dependencies;
     private final PushSettings settings;
@@ -37,28 +34,26 @@ final class InboxShell implements InboxPort, PeerTransport.Inbox {
     private final PeerDeliveries deliveries = new PeerDeliveries();
     private final Map<Long, PeerTransport.Inbound> streams = new HashMap<>();
     private final AtomicLong lastId = new AtomicLong();
+    private boolean isTickScheduled;
     private boolean stopped;
 
-    InboxShell(NodeIdentity self, PushDependencies dependencies, PushSettings settings, Loop.Factory loops) {
+    InboxShell(
+            NodeIdentity self,
+            PushDependencies dependencies,
+            PushSettings settings,
+            AcceptedStreams accepted,
+            Loop.Factory loops) {
         this.dependencies = dependencies;
         this.settings = settings;
-        this.inbox = new PeerInbox(self, settings.inbox(), this);
+        this.inbox = new PeerInbox(self, settings.inbox(), accepted, this);
         this.loop = loops.open("inbox", this::endOfTurn);
     }
 
     // ---- any thread
 
-    void start() {
-        tickAfter(settings.tickNanos());
-    }
-
-    private void tickAfter(long nanos) {
-        loop.schedule(nanos, () -> {
-            if (!stopped) {
-                tickAfter(settings.tickNanos() * (inbox.isWaiting() ? 1 : TICKS_WHILE_QUIET)); // even if tick() throws
-                inbox.tick(loop.nowNanos());
-            }
-        });
+    @Override
+    public void post(Runnable event) {
+        loop.post(event);
     }
 
     @Override
@@ -111,11 +106,6 @@ final class InboxShell implements InboxPort, PeerTransport.Inbox {
         });
     }
 
-    /** Sends the responses from one iteration of a partition loop. */
-    void answer(List<Answer> answers) {
-        loop.post(() -> answers.forEach(Answer::deliver));
-    }
-
     void registered(long brokerEpoch) {
         loop.post(() -> inbox.registered(brokerEpoch));
     }
@@ -147,6 +137,13 @@ final class InboxShell implements InboxPort, PeerTransport.Inbox {
     // ---- loop iterations
 
     private void endOfTurn() {
+        if (inbox.isWaiting() && !isTickScheduled) {
+            isTickScheduled = true;
+            loop.schedule(settings.tickNanos(), () -> {
+                isTickScheduled = false;
+                inbox.tick(loop.nowNanos());
+            });
+        }
         inbox.endOfTurn(loop.nowNanos());
         deliveries.flush();
     }

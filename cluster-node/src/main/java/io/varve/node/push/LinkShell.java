@@ -11,6 +11,7 @@ import io.varve.replication.link.NodeIdentity;
 import io.varve.replication.link.PeerFrame;
 import io.varve.replication.link.PeerLink;
 import io.varve.replication.link.PeerLinkPort;
+import io.varve.replication.protocol.LinkId;
 import io.varve.replication.protocol.PeerStream;
 import io.varve.replication.protocol.ReplicaMessage;
 import java.util.EnumMap;
@@ -22,12 +23,13 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The sending end of the link to one other node: a {@link PeerLink} on one network loop, which carries its three
+ * The sending end of a link to one other node: a {@link PeerLink} on one network loop, which carries its three
  * connections, too. Methods say where they may be called; the rest is <i>confined to that loop</i>.
  */
 final class LinkShell implements PeerLinkPort, PeerTransport.Events {
@@ -48,6 +50,8 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
     private final PeerDeliveries deliveries = new PeerDeliveries();
     private final Map<PeerStream, PeerTransport.Dialled> streams = new EnumMap<>(PeerStream.class);
     private final Set<PeerStream> written = EnumSet.noneOf(PeerStream.class); // since the last readiness check
+    private final IntConsumer onLinksMax;
+    private LinkId id;
     private String lastFailure = "";
     private long notifiedNanos; // when the replicas were last notified of a response
     private boolean stopped;
@@ -55,19 +59,23 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
 
     private record Outage(String error, long sinceNanos) {}
 
+    /** @param onLinksMax receives how many links the other node allows, whenever this one comes up */
     LinkShell(
-            int peer,
+            LinkId id,
             NodeIdentity self,
             PushDependencies dependencies,
             PushSettings settings,
             LinkSettings link,
-            PeerTransport transport) {
-        this.peer = peer;
+            PeerTransport transport,
+            IntConsumer onLinksMax) {
+        this.id = id;
+        this.peer = id.node();
+        this.onLinksMax = onLinksMax;
         this.dependencies = dependencies;
         this.settings = settings;
         this.transport = transport;
-        this.link = new PeerLink(self, peer, link, this);
-        this.loop = transport.open("link to node " + peer, this::endOfTurn, this::failed);
+        this.link = new PeerLink(self, peer, id.number(), link, this);
+        this.loop = transport.open(id.toString(), this::endOfTurn, this::failed);
         this.notifiedNanos = loop.nowNanos() - NOTIFY_INTERVAL_NANOS;
     }
 
@@ -96,16 +104,22 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
         });
     }
 
-    void registered(long brokerEpoch) {
-        loop.post(() -> link.registered(brokerEpoch, loop.nowNanos()));
+    /**
+     * @param as its count may differ from the last one only after {@link #suspend}
+     * @param stalled whether either end is marked as stalled
+     */
+    void connect(LinkId as, long ownBrokerEpoch, OptionalLong peerBrokerEpoch, boolean stalled) {
+        loop.post(() -> {
+            id = as;
+            link.padHeartbeats(stalled);
+            link.registered(ownBrokerEpoch, loop.nowNanos());
+            link.targetChanged(peerBrokerEpoch, loop.nowNanos());
+        });
     }
 
-    /** @param stalled whether either end is marked as stalled */
-    void targetChanged(OptionalLong brokerEpoch, boolean stalled) {
-        loop.post(() -> {
-            link.padHeartbeats(stalled);
-            link.targetChanged(brokerEpoch, loop.nowNanos());
-        });
+    /** Completes when the partition loops have been told that the link is down. */
+    CompletableFuture<Void> suspend(String why) {
+        return CompletableFuture.runAsync(() -> link.suspend(why, loop.nowNanos()), loop::post);
     }
 
     /** Completes when every stream has ended. */
@@ -205,7 +219,7 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
     @Override
     public void connect(PeerStream kind, long streamId) {
         disconnect(kind);
-        streams.put(kind, transport.dial(loop, peer, kind, streamId, this));
+        streams.put(kind, transport.dial(loop, id, kind, streamId, this));
     }
 
     @Override
@@ -255,20 +269,21 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
     @Override
     public void linkUp() {
         lastFailure = "";
-        LOG.info("the replication link to node {} is up", peer);
+        LOG.info("the replication {} is up", id);
         deliveries.flush();
-        dependencies.loops().linkUp(peer);
+        dependencies.loops().linkUp(id);
+        onLinksMax.accept(link.peerLinksMax());
     }
 
     @Override
     public void linkDown(String why) {
-        LOG.warn("the replication link to node {} is down: {}", peer, why);
+        LOG.warn("the replication {} is down: {}", id, why);
         loop.schedule(settings.tickNanos(), () -> link.tick(loop.nowNanos())); // The regular tick may be much later.
         deliveries.flush();
-        dependencies.loops().linkDown(peer);
+        dependencies.loops().linkDown(id);
     }
 
-    /** Notifies all leaders on this node at a limited rate, because under load this is called every few milliseconds. */
+    /** Notifies the leaders of this link at a limited rate, because under load this is called every few milliseconds. */
     @Override
     public void linkHeard() {
         deliveries.flush();
@@ -276,7 +291,7 @@ final class LinkShell implements PeerLinkPort, PeerTransport.Events {
         if (now - notifiedNanos >= NOTIFY_INTERVAL_NANOS) {
             notifiedNanos = now;
             dependencies.loops().progress(peer, now).windowFactor = link.windowFactor();
-            dependencies.loops().linkHeard(peer);
+            dependencies.loops().linkHeard(id);
         }
     }
 }

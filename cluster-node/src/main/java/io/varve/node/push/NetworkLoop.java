@@ -48,6 +48,11 @@ public final class NetworkLoop implements Loop {
                 new NetworkLoop(name, network.workers().next(), clock, endOfTurn, onFailure);
     }
 
+    /** Returns a factory of loops that all run on this thread. */
+    static Factory factory(EventLoop thread) {
+        return (name, endOfTurn, onFailure) -> new NetworkLoop(name, thread, LoopClock.SYSTEM, endOfTurn, onFailure);
+    }
+
     private NetworkLoop(
             String name, EventLoop loop, LoopClock clock, Runnable endOfTurn, Consumer<Throwable> onFailure) {
         this.name = name;

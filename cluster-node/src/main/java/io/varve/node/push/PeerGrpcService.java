@@ -8,10 +8,13 @@ import io.grpc.ServiceDescriptor;
 import io.varve.proto.internal.v1.ExchangeResponse;
 import io.varve.proto.internal.v1.PeerServiceGrpc;
 import io.varve.transport.ExchangeFrame;
+import java.util.function.Supplier;
 
 /** {@code varve.internal.v1.PeerService}. <i>Thread-safe.</i> */
 record PeerGrpcService(
-        MethodDescriptor<ExchangeFrame, ExchangeResponse> method, PeerTransport.Inbox inbox, PushSettings settings)
+        MethodDescriptor<ExchangeFrame, ExchangeResponse> method,
+        Supplier<PeerTransport.Inbox> inbox,
+        PushSettings settings)
         implements BindableService {
 
     @Override
@@ -22,7 +25,7 @@ record PeerGrpcService(
                 .addMethod(method)
                 .build();
         return ServerServiceDefinition.builder(service)
-                .addMethod(method, (call, headers) -> new InboundCall(call, inbox, settings))
+                .addMethod(method, (call, headers) -> new InboundCall(call, inbox.get(), settings))
                 .build();
     }
 }

@@ -3,7 +3,9 @@ package io.varve.node.push;
 
 import io.varve.loop.Loop;
 import io.varve.replication.link.PeerFrame;
+import io.varve.replication.protocol.LinkId;
 import io.varve.replication.protocol.PeerStream;
+import java.util.function.Function;
 
 /** Carries the replication streams between nodes, over gRPC or a simulated network. <i>Thread-safe.</i> */
 public interface PeerTransport extends Loop.Factory {
@@ -13,10 +15,10 @@ public interface PeerTransport extends Loop.Factory {
      *
      * @param loop a loop that {@link #open} returned; all events of the stream run on it
      */
-    Dialled dial(Loop loop, int node, PeerStream kind, long streamId, Events events);
+    Dialled dial(Loop loop, LinkId link, PeerStream kind, long streamId, Events events);
 
-    /** Passes the streams that other nodes open to this inbox from now on. */
-    void serve(Inbox inbox);
+    /** Creates an inbox for each thread that carries streams, on a loop of that thread, and passes it those streams from now on. */
+    void serve(Function<Loop.Factory, Inbox> inboxes);
 
     /** A stream that this node opened. <i>Confined to its loop.</i> */
     interface Dialled {
@@ -57,7 +59,7 @@ public interface PeerTransport extends Loop.Factory {
         void end(String why);
     }
 
-    /** Receives the streams that other nodes open, and their frames. <i>Thread-safe.</i> */
+    /** Receives streams that other nodes open, and their frames. <i>Thread-safe.</i> */
     interface Inbox {
 
         /** Returns the id that identifies the stream in later calls. */

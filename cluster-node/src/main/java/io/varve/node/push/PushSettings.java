@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
  * The intervals and limits of push replication. <i>Immutable.</i>
  *
  * @param maxPayloadBytes the maximum size of the batches in one frame
- * @param tickMillis how often the links and the inbox check their timers
+ * @param tickMillis how often the links and the inboxes check their timers
  * @param framesAhead how many received frames of one stream may wait to be processed
  * @param channels the settings of the connections
  */
@@ -25,6 +25,8 @@ public record PushSettings(
 
     /** The room for a frame's messages, in addition to its batches. */
     private static final int HEAD_BYTES = 2 << 20;
+
+    private static final int LINKS_MAX = 16;
 
     /**
      * @param maxBatchBytes the largest batch that any topic of the cluster takes
@@ -52,6 +54,21 @@ public record PushSettings(
                 tickMillis,
                 framesAhead,
                 channels);
+    }
+
+    /** Returns these settings with a link for every two partition loops, if the memory allows several. */
+    public PushSettings forLoops(int partitionLoops, MemoryPlan memory) {
+        int links = memory.hasRoomForSeveralLinks() ? Math.clamp(partitionLoops / 2, 1, LINKS_MAX) : 1;
+        return withLinksMax(Integer.highestOneBit(links));
+    }
+
+    public PushSettings withLinksMax(int links) {
+        return new PushSettings(link, inbox.withLinksMax(links), maxPayloadBytes, tickMillis, framesAhead, channels);
+    }
+
+    /** The links to many peers already fill the threads, so each gets fewer. A power of two rarely changes as a cluster grows. */
+    int linksPerPeer(int peers) {
+        return Integer.highestOneBit(Math.max(1, 2 * inbox.linksMax() / Math.max(2, peers)));
     }
 
     /** Returns the HTTP/2 window of an inbound stream. It is renewed when half is used, and must not bind before the sender's own limit does. */

@@ -3,8 +3,11 @@ package io.varve.node.push;
 
 import io.varve.proto.internal.v1.LinkFailure;
 import io.varve.replication.PeerPort;
+import io.varve.replication.link.AcceptedStreams;
 import io.varve.replication.link.LinkSettings;
 import io.varve.replication.link.NodeIdentity;
+import io.varve.replication.link.PeerInbox;
+import io.varve.replication.protocol.LinkId;
 import io.varve.replication.protocol.NodeRegistry;
 import io.varve.storage.LogId;
 import java.util.ArrayList;
@@ -17,12 +20,13 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's push replication: a link to every other registered node, and the inbox for their links. It is the partitions' {@link PeerPort}. The node
+ * A node's push replication: links to every other registered node, and the inboxes for their links. It is the partitions' {@link PeerPort}. The node
  * must pass it each new node epoch, and every image that the replicas have applied. <i>Thread-safe.</i>
  */
 public final class ReplicaPush implements PeerPort, AutoCloseable {
@@ -37,8 +41,8 @@ public final class ReplicaPush implements PeerPort, AutoCloseable {
     private final InSyncRequests inSync;
     private final PeerTransport transport;
     private final IntFunction<LinkSettings> linkSettings;
-    private final InboxShell inbox;
-    private final Map<Integer, LinkShell> links = new ConcurrentHashMap<>();
+    private final List<InboxShell> inboxes = new ArrayList<>(); // filled by the constructor
+    private final Map<Integer, PeerLinks> links = new ConcurrentHashMap<>();
     private long brokerEpoch = -1; // guarded by this
     private boolean closed; // guarded by this
 
@@ -65,9 +69,11 @@ public final class ReplicaPush implements PeerPort, AutoCloseable {
         this.inSync = inSync;
         this.transport = transport;
         this.linkSettings = linkSettings;
-        this.inbox = new InboxShell(self, dependencies, settings, transport);
-        transport.serve(inbox);
-        inbox.start();
+        AcceptedStreams accepted = new AcceptedStreams();
+        transport.serve(loops -> {
+            inboxes.add(new InboxShell(self, dependencies, settings, accepted, loops));
+            return inboxes.getLast();
+        });
     }
 
     /** Adds jitter, so that disconnected nodes do not all reconnect at the same time. */
@@ -82,12 +88,12 @@ public final class ReplicaPush implements PeerPort, AutoCloseable {
             return;
         }
         brokerEpoch = epoch;
-        inbox.registered(epoch);
+        inboxes.forEach(inbox -> inbox.registered(epoch));
         links.values().forEach(link -> link.registered(epoch));
     }
 
     /**
-     * Updates the links and the inbox after all of this node's replicas have applied an image.
+     * Updates the links and the inboxes after all of this node's replicas have applied an image.
      *
      * @param nodes the ids of all nodes that are registered in the image
      */
@@ -97,54 +103,66 @@ public final class ReplicaPush implements PeerPort, AutoCloseable {
         }
         for (int node : nodes) {
             if (node != self.nodeId() && !links.containsKey(node)) {
-                links.put(node, newLink(node));
+                links.put(node, new PeerLinks(node, this::newLink));
             }
         }
-        links.forEach((node, link) -> link.targetChanged(
-                members.brokerEpoch(node), members.isStalled(node) || members.isStalled(self.nodeId())));
-        inbox.imageApplied(members);
+        int count = members.allowsSeveralLinks() ? settings.linksPerPeer(nodes.size() - 1) : 1;
+        links.forEach((node, peer) -> peer.update(new PeerLinks.Target(
+                brokerEpoch,
+                members.brokerEpoch(node),
+                members.isStalled(node) || members.isStalled(self.nodeId()),
+                count)));
+        inboxes.forEach(inbox -> inbox.imageApplied(members));
     }
 
-    private LinkShell newLink(int node) {
-        LinkShell created = new LinkShell(node, self, dependencies, settings, linkSettings.apply(node), transport);
+    private LinkShell newLink(LinkId id, IntConsumer onLinksMax) {
+        LinkShell created =
+                new LinkShell(id, self, dependencies, settings, linkSettings.apply(id.node()), transport, onLinksMax);
         created.start();
-        created.registered(brokerEpoch);
         return created;
     }
 
     /** Returns a snapshot of each link. */
     public CompletableFuture<List<LinkView>> links() {
-        List<CompletableFuture<LinkView>> views =
-                links.values().stream().map(LinkShell::view).toList();
+        List<CompletableFuture<LinkView>> views = links.values().stream()
+                .flatMap(peer -> peer.active().stream())
+                .map(LinkShell::view)
+                .toList();
         return CompletableFuture.allOf(views.toArray(CompletableFuture<?>[]::new))
                 .thenApply(none -> views.stream().map(CompletableFuture::join).toList());
     }
 
-    /** Returns the links that are down after a failure. Never blocks. */
+    /** Returns one failure for each node to which a link is down. Never blocks. */
     public List<LinkFailure> failures() {
-        return links.values().stream().flatMap(link -> link.failure().stream()).toList();
+        return links.values().stream()
+                .flatMap(peer -> peer.active().stream()
+                        .flatMap(link -> link.failure().stream())
+                        .limit(1))
+                .toList();
     }
 
     /** Returns the number of inbound streams, including those that have not completed the handshake. */
     public CompletableFuture<Integer> inboundStreams() {
-        return inbox.streamCount();
+        return inboxes.stream()
+                .map(InboxShell::streamCount)
+                .reduce(CompletableFuture.completedFuture(0), (sum, one) -> sum.thenCombine(one, Integer::sum));
     }
 
     // ---- for the partitions
 
     @Override
-    public void send(int node, List<Outgoing> messages) {
-        LinkShell link = links.get(node);
-        if (link == null) {
+    public void send(int node, int loop, List<Outgoing> messages) {
+        PeerLinks peer = links.get(node);
+        if (peer == null) {
             messages.forEach(Outgoing::release);
         } else {
-            link.send(messages);
+            peer.send(loop, messages);
         }
     }
 
     @Override
     public void answer(List<Answer> answers) {
-        inbox.answer(answers);
+        PeerInbox.answer(answers);
     }
 
     @Override
@@ -163,8 +181,8 @@ public final class ReplicaPush implements PeerPort, AutoCloseable {
         List<CompletableFuture<Void>> ended = new ArrayList<>();
         synchronized (this) {
             closed = true;
-            ended.add(inbox.stop("the node is shutting down"));
-            links.values().forEach(link -> ended.add(link.stop("the node is shutting down")));
+            inboxes.forEach(inbox -> ended.add(inbox.stop("the node is shutting down")));
+            links.values().forEach(peer -> ended.addAll(peer.stop("the node is shutting down")));
         }
         try {
             CompletableFuture.allOf(ended.toArray(CompletableFuture<?>[]::new)).get(CLOSE_SECONDS, TimeUnit.SECONDS);

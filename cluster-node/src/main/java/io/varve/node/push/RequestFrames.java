@@ -64,6 +64,7 @@ final class RequestFrames {
                 .setMinVersion(hello.versions().minVersion())
                 .setMaxVersion(hello.versions().maxVersion())
                 .setStreamId(hello.streamId())
+                .setLink(hello.link())
                 .setKind(StreamKind.forNumber(1 + hello.kind().ordinal()))
                 .setTargetNodeId(hello.target().nodeId())
                 .setTargetBrokerEpoch(hello.target().brokerEpoch())
@@ -185,6 +186,7 @@ final class RequestFrames {
                 Uuids.fromBytes(hello.getIncarnation()),
                 new ProtocolRange(hello.getMinVersion(), hello.getMaxVersion()),
                 hello.getStreamId(),
+                hello.getLink(),
                 PeerStream.values()[kind],
                 new PeerFrame.Target(hello.getTargetNodeId(), hello.getTargetBrokerEpoch()));
     }

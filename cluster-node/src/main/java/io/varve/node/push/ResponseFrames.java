@@ -40,7 +40,8 @@ final class ResponseFrames {
                     .setDetail(answer.detail())
                     .setBrokerEpoch(answer.brokerEpoch())
                     .setIncarnation(Uuids.toBytes(answer.incarnation()))
-                    .setVersion(answer.version()));
+                    .setVersion(answer.version())
+                    .setLinksMax(answer.linksMax()));
         } else {
             throw new IllegalArgumentException("a follower cannot send " + frame);
         }
@@ -115,7 +116,8 @@ final class ResponseFrames {
                 answer.getDetail(),
                 answer.getBrokerEpoch(),
                 Uuids.fromBytes(answer.getIncarnation()),
-                answer.getVersion());
+                answer.getVersion(),
+                Math.max(1, answer.getLinksMax()));
     }
 
     private static ToLeader message(LeaderMessage from) throws FrameDamage {

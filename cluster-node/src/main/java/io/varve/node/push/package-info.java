@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Push replication between nodes: the gRPC streams that carry the links ({@code PeerLink}, {@code PeerInbox}), and the
- * encoding of their frames. Each link, and the inbox, runs on one network loop, and replicas run on partition loops. They
+ * encoding of their frames. Each link and each inbox runs on one network loop, and replicas run on partition loops. They
  * hand each other messages in lists, one list per loop iteration.
  */
 @NullMarked

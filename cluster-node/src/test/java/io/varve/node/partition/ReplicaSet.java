@@ -14,6 +14,7 @@ import io.varve.replication.PeerDeliveries;
 import io.varve.replication.PeerPort;
 import io.varve.replication.RemoteLog;
 import io.varve.replication.WriteMode;
+import io.varve.replication.protocol.LinkId;
 import io.varve.replication.protocol.NodeRegistry;
 import io.varve.replication.protocol.PartitionState;
 import io.varve.replication.protocol.ReplicaMessage;
@@ -166,11 +167,11 @@ final class ReplicaSet implements AutoCloseable {
             node.isConnected = isUp;
             for (Node other : connected()) {
                 if (other != node && isUp) {
-                    other.loops.linkUp(node.id);
-                    node.loops.linkUp(other.id);
+                    other.loops.linkUp(LinkId.only(node.id));
+                    node.loops.linkUp(LinkId.only(other.id));
                 } else if (other != node) {
-                    other.loops.linkDown(node.id);
-                    node.loops.linkDown(other.id);
+                    other.loops.linkDown(LinkId.only(node.id));
+                    node.loops.linkDown(LinkId.only(other.id));
                 }
             }
         }
@@ -313,7 +314,7 @@ final class ReplicaSet implements AutoCloseable {
         }
 
         @Override
-        public void send(int to, List<Outgoing> messages) {
+        public void send(int to, int loop, List<Outgoing> messages) {
             Node follower = node(to);
             synchronized (links) {
                 if (isConnected && follower.isConnected) {

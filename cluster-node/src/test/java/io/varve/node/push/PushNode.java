@@ -62,12 +62,17 @@ final class PushNode implements NodeFacts, AutoCloseable {
     private volatile long appliedIndex;
 
     PushNode(int id, Path path, PushNetwork network, TestMetadata metadata, Durability durability) {
+        this(id, path, network, metadata, durability, 1);
+    }
+
+    /** @param linksMax also the number of its network threads */
+    PushNode(int id, Path path, PushNetwork network, TestMetadata metadata, Durability durability, int linksMax) {
         this.id = id;
         this.network = network;
         this.metadata = metadata;
         this.durability = durability;
-        this.loops = EventLoops.open("push-" + id, 1);
-        this.partitionLoops = new LoopGroup(2, 8 << 20);
+        this.loops = EventLoops.open("push-" + id, linksMax);
+        this.partitionLoops = new LoopGroup(2 * linksMax, 8 << 20);
         try {
             RealFiles files = new RealFiles();
             if (!Files.exists(path)) {
@@ -75,7 +80,8 @@ final class PushNode implements NodeFacts, AutoCloseable {
             }
             directory = DataDirectory.open(files, path, DirectorySettings.of(io));
             NodeIdentity self = new NodeIdentity(new UUID(1, 1), id, UUID.randomUUID(), ProtocolRange.CURRENT);
-            PushSettings settings = PushSettings.forBatchesUpTo(MAX_BATCH, "test");
+            PushSettings settings =
+                    PushSettings.forBatchesUpTo(MAX_BATCH, "test").withLinksMax(linksMax);
             GrpcPeers transport = new GrpcPeers(loops, network::address, settings, InTheClear.TLS);
             push = new ReplicaPush(
                     self,
@@ -86,7 +92,9 @@ final class PushNode implements NodeFacts, AutoCloseable {
             runtime = new PartitionRuntime(
                     partitionLoops, cold, PooledByteBufAllocator.DEFAULT, PartitionEvents.NONE, this, push);
             server = new ServerFactory(
-                            loops, ServerSettings.forBatchesUpTo(PushSettings.maxMessageBytes(MAX_BATCH)), cold)
+                            loops,
+                            ServerSettings.forBatchesUpTo(PushSettings.maxMessageBytes(MAX_BATCH)),
+                            Runnable::run)
                     .create(
                             ListenerSocket.plain(new InetSocketAddress("127.0.0.1", 0)),
                             List.of(transport.service().bindService()))

@@ -273,6 +273,7 @@ class ReplicaPushTest {
                     new UUID(9, 9),
                     ProtocolRange.CURRENT,
                     1,
+                    0,
                     PeerStream.DATA,
                     new PeerFrame.Target(1, node.brokerEpoch()))));
             assertThat(peer.nextAnswer().getHello().getVerdict()).isEqualTo(HelloVerdict.HELLO_VERDICT_ACCEPTED);
@@ -317,7 +318,60 @@ class ReplicaPushTest {
         });
     }
 
+    @Test
+    void shouldSpreadPartitionsOverSeveralLinksOnceTheFeatureLevelAllowsIt() {
+        startWithLinks(1, 4);
+        startWithLinks(2, 4);
+        int partitions = 8;
+        for (int i = 0; i < partitions; i++) {
+            metadata.set(i, state(1, List.of(1, 2), List.of(1, 2), 2));
+            get(append(1, i, batch(1, 100)));
+        }
+        assertThat(get(node(1).push.links())).hasSize(1);
+        List<CompletableFuture<AppendResult>> results = new ArrayList<>();
+
+        for (int i = 0; i < 20 * partitions; i++) {
+            if (i == 10 * partitions) {
+                metadata.raiseFeatureLevel();
+            }
+            results.add(append(1, i % partitions, batch(1, 20_000)));
+        }
+
+        results.forEach(result -> assertThat(get(result)).isInstanceOf(AppendResult.Appended.class));
+        awaitLinksUp(1, 4);
+        for (int i = 0; i < partitions; i++) {
+            assertThat(get(append(1, i, batch(1, 100)))).isInstanceOf(AppendResult.Appended.class);
+            assertThat(node(2).partition(i).status().positions().flushedEndOffset())
+                    .isEqualTo(22);
+        }
+    }
+
+    @Test
+    void shouldKeepAsManyLinksAsTheSmallerNodeAllows() {
+        metadata.raiseFeatureLevel();
+        startWithLinks(1, 4);
+        startWithLinks(2, 2);
+        awaitLinksUp(1, 2);
+        awaitLinksUp(2, 2);
+
+        node(2).close();
+        startWithLinks(2, 8);
+
+        awaitLinksUp(1, 4);
+        awaitLinksUp(2, 4);
+    }
+
     // ---- helpers
+
+    private void awaitLinksUp(int node, int count) {
+        await().atMost(TIMEOUT)
+                .untilAsserted(() ->
+                        assertThat(get(node(node).push.links())).hasSize(count).allMatch(LinkView::up));
+    }
+
+    private void startWithLinks(int id, int linksMax) {
+        nodes.put(id, new PushNode(id, disk.resolve("node-" + id), network, metadata, Durability.FLUSHED, linksMax));
+    }
 
     private PushNode node(int id) {
         return Objects.requireNonNull(nodes.get(id));

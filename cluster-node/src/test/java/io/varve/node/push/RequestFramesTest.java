@@ -71,7 +71,7 @@ class RequestFramesTest {
     @EnumSource(PeerStream.class)
     void shouldCarryAHandshake(PeerStream kind) throws FrameDamage {
         PeerFrame hello = new PeerFrame.Hello(
-                new UUID(1, 1), 4, 5, new UUID(6, 7), new ProtocolRange(1, 3), 9, kind, new PeerFrame.Target(2, 11));
+                new UUID(1, 1), 4, 5, new UUID(6, 7), new ProtocolRange(1, 3), 9, 3, kind, new PeerFrame.Target(2, 11));
 
         assertThat(overTheWire(hello)).isEqualTo(hello);
     }
@@ -91,7 +91,7 @@ class RequestFramesTest {
     @ParameterizedTest
     @EnumSource(HelloVerdict.class)
     void shouldCarryEveryVerdict(HelloVerdict verdict) throws FrameDamage {
-        PeerFrame answer = new PeerFrame.HelloAnswer(verdict, "why", -1, new UUID(1, 2), 0);
+        PeerFrame answer = new PeerFrame.HelloAnswer(verdict, "why", -1, new UUID(1, 2), 0, 4);
 
         assertThat(ResponseFrames.decode(ResponseFrames.encode(answer))).isEqualTo(answer);
         PeerFrame pulse = new PeerFrame.PulseAnswer(77);

@@ -25,7 +25,12 @@ final class TestMetadata {
 
     /** The topic of a test, and the states of its partitions. */
     record Image(
-            long index, UUID topic, Map<Integer, Long> epochs, Set<Integer> fenced, Map<Integer, PartitionState> states)
+            long index,
+            UUID topic,
+            Map<Integer, Long> epochs,
+            Set<Integer> fenced,
+            Map<Integer, PartitionState> states,
+            boolean allowsSeveralLinks)
             implements NodeRegistry {
 
         @Override
@@ -46,7 +51,7 @@ final class TestMetadata {
     }
 
     private final Map<Integer, PushNode> nodes = new TreeMap<>();
-    private Image image = new Image(1, new UUID(3, 4), Map.of(), Set.of(), Map.of());
+    private Image image = new Image(1, new UUID(3, 4), Map.of(), Set.of(), Map.of(), false);
     private long lastEpoch = 10;
 
     synchronized Image image() {
@@ -64,7 +69,13 @@ final class TestMetadata {
 
     /** Makes exactly these nodes ineligible for ISRs. */
     synchronized void fence(Set<Integer> nodes) {
-        image = new Image(image.index(), image.topic(), image.epochs(), nodes, image.states());
+        image = new Image(
+                image.index(), image.topic(), image.epochs(), nodes, image.states(), image.allowsSeveralLinks());
+        publish(image.topic(), image.epochs(), image.states());
+    }
+
+    synchronized void raiseFeatureLevel() {
+        image = new Image(image.index(), image.topic(), image.epochs(), image.fenced(), image.states(), true);
         publish(image.topic(), image.epochs(), image.states());
     }
 
@@ -146,7 +157,13 @@ final class TestMetadata {
     }
 
     private void publish(UUID topic, Map<Integer, Long> epochs, Map<Integer, PartitionState> states) {
-        image = new Image(image.index() + 1, topic, Map.copyOf(epochs), image.fenced(), Map.copyOf(states));
+        image = new Image(
+                image.index() + 1,
+                topic,
+                Map.copyOf(epochs),
+                image.fenced(),
+                Map.copyOf(states),
+                image.allowsSeveralLinks());
         nodes.values().forEach(node -> node.apply(image));
     }
 }

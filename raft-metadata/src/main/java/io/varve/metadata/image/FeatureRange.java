@@ -83,6 +83,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on, nodes use the commands, configs and peer messages of the defaults that keep data, which 0.6.0 does not know. */
     public static final int SAFE_DEFAULTS = 15;
 
+    /** From this level on, a node may keep several replication links to another. */
+    public static final int SEVERAL_LINKS = 15;
+
     /** A node whose software supports this level knows the command {@code RaiseToBaseline}, whatever the cluster's level is. */
     public static final int SKIPPING_RAISE = 15;
 

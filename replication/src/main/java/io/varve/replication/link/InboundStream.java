@@ -8,22 +8,21 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One stream that a peer has opened, with the responses that are written to it at the end of the turn. <i>Confined</i> to the loop of its
- * {@link PeerInbox}: a replica on another loop must get a wrapper that posts to that loop.
+ * {@link PeerInbox}, which other loops reach through {@link PeerInbox#answer}.
  */
 final class InboundStream implements PeerReplies {
     private static final int ANSWERS_PER_FRAME = 1024;
 
+    final PeerInbox inbox;
     final long inboundId;
     final long openedNanos;
     PeerFrame.@Nullable Hello hello; // null until the handshake is complete
     boolean hasOutput;
     private final int answersMax;
-    private final Consumer<InboundStream> markHasOutput;
     // The index of each partition's newest queued Ack.
     private final Map<LogId, Integer> acks = new LinkedHashMap<>();
     private List<ReplicaMessage.ToLeader> answers = new ArrayList<>();
@@ -32,11 +31,11 @@ final class InboundStream implements PeerReplies {
     private boolean open = true;
     private boolean overflowed;
 
-    InboundStream(long inboundId, long openedNanos, int answersMax, Consumer<InboundStream> markHasOutput) {
+    InboundStream(PeerInbox inbox, long inboundId, long openedNanos, int answersMax) {
+        this.inbox = inbox;
         this.inboundId = inboundId;
         this.openedNanos = openedNanos;
         this.answersMax = answersMax;
-        this.markHasOutput = markHasOutput;
     }
 
     /** Queues a response. An Ack is cumulative, so it replaces an earlier one of its session. All other responses keep their order. */
@@ -45,7 +44,7 @@ final class InboundStream implements PeerReplies {
         if (!open) {
             return;
         }
-        markHasOutput.accept(this);
+        inbox.markHasOutput(this);
         if (message instanceof ReplicaMessage.Ack ack) {
             Integer index = acks.get(ack.partition());
             if (index != null && answers.get(index).session() == ack.session()) {
@@ -72,7 +71,7 @@ final class InboundStream implements PeerReplies {
     /** Queues the response to the latest heartbeat again. */
     void repeatHeartbeat() {
         heartbeat = lastHeartbeat;
-        markHasOutput.accept(this);
+        inbox.markHasOutput(this);
     }
 
     void write(InboxPort port) {

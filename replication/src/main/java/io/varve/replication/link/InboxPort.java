@@ -8,6 +8,9 @@ import io.varve.replication.protocol.ReplicaMessage;
  * The effects of a {@link PeerInbox}. An implementation only enqueues: it never blocks or calls back into the inbox.
  */
 public interface InboxPort {
+    /** Runs an event on the inbox's loop. Any thread may call it. */
+    void post(Runnable event);
+
     /**
      * Passes a message to its replica, which takes ownership of its chunks and responds to {@code replies}.
      *

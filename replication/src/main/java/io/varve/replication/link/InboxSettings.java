@@ -8,8 +8,9 @@ package io.varve.replication.link;
  * @param parkedMax how many Opens may wait; further ones are rejected as BUSY
  * @param handshakeTimeoutNanos the time within which a new stream must send its Hello
  * @param pendingHandshakesMax how many streams may be waiting for their Hello
- * @param streamsPerPeerMax how many streams of one kind a peer may have, including those of broken links; beyond it, the oldest is closed
+ * @param streamsPerPeerMax how many streams of one kind and link a peer may have, including those of broken links; beyond it, the oldest is closed
  * @param answersMax how many responses one stream may queue in a turn; a stream that exceeds it is closed
+ * @param linksMax how many links this node keeps to a peer, and asks a peer to keep to it, at most
  */
 public record InboxSettings(
         long parkNanos,
@@ -17,8 +18,10 @@ public record InboxSettings(
         long handshakeTimeoutNanos,
         int pendingHandshakesMax,
         int streamsPerPeerMax,
-        int answersMax) {
-    public static final InboxSettings DEFAULT = new InboxSettings(500_000_000, 4096, 2_000_000_000L, 256, 8, 1 << 16);
+        int answersMax,
+        int linksMax) {
+    public static final InboxSettings DEFAULT =
+            new InboxSettings(500_000_000, 4096, 2_000_000_000L, 256, 8, 1 << 16, 1);
 
     /** Returns these settings with each timeout multiplied by the factor. */
     public InboxSettings scaled(double factor) {
@@ -28,6 +31,18 @@ public record InboxSettings(
                 (long) (factor * handshakeTimeoutNanos),
                 pendingHandshakesMax,
                 streamsPerPeerMax,
-                answersMax);
+                answersMax,
+                linksMax);
+    }
+
+    public InboxSettings withLinksMax(int links) {
+        return new InboxSettings(
+                parkNanos,
+                parkedMax,
+                handshakeTimeoutNanos,
+                pendingHandshakesMax,
+                streamsPerPeerMax,
+                answersMax,
+                links);
     }
 }

@@ -18,7 +18,8 @@ public sealed interface PeerFrame {
      * The first frame of every stream, sent by the node that connects.
      *
      * @param brokerEpoch the sender's node epoch, which belongs to {@code incarnation}
-     * @param streamId increases with every connection attempt of that incarnation
+     * @param streamId increases with every connection attempt of that incarnation and link
+     * @param link the number of the sender's link to the target
      * @param target the node that the sender expects at the other end
      */
     record Hello(
@@ -28,6 +29,7 @@ public sealed interface PeerFrame {
             UUID incarnation,
             ProtocolRange versions,
             long streamId,
+            int link,
             PeerStream kind,
             Target target)
             implements PeerFrame {}
@@ -41,8 +43,10 @@ public sealed interface PeerFrame {
      * @param detail a readable reason for a rejection, or empty
      * @param brokerEpoch the node epoch of the responding node, or -1 if it has none yet
      * @param version the protocol version that both ends use from now on, or 0 for a rejection
+     * @param linksMax how many links the responding node has room for
      */
-    record HelloAnswer(HelloVerdict verdict, String detail, long brokerEpoch, UUID incarnation, int version)
+    record HelloAnswer(
+            HelloVerdict verdict, String detail, long brokerEpoch, UUID incarnation, int version, int linksMax)
             implements PeerFrame {
         public boolean accepted() {
             return verdict == HelloVerdict.ACCEPTED;

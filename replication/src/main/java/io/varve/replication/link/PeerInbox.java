@@ -2,6 +2,7 @@
 package io.varve.replication.link;
 
 import io.varve.replication.InvariantException;
+import io.varve.replication.PeerPort;
 import io.varve.replication.protocol.FollowerPosition;
 import io.varve.replication.protocol.NackCode;
 import io.varve.replication.protocol.NodeRegistry;
@@ -15,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The receiving end of the links from all other nodes. It accepts the newest incarnation of each node, passes messages to the local
+ * The receiving end of the streams that one thread carries. It accepts the newest incarnation of each node, passes messages to the local
  * replicas, and returns their responses on the stream that carried the message. An Open that names a newer metadata index waits for it for
  * a limited time; a peer's message never creates a replica (P2). A message for an unknown replica is rejected explicitly (P11).
  *
@@ -33,10 +34,30 @@ public final class PeerInbox {
     private final List<InboundStream> withOutput = new ArrayList<>();
     private int pendingHandshakes;
 
-    public PeerInbox(NodeIdentity self, InboxSettings settings, InboxPort port) {
+    /** @param accepted shared by all inboxes of the node */
+    public PeerInbox(NodeIdentity self, InboxSettings settings, AcceptedStreams accepted, InboxPort port) {
         this.settings = settings;
         this.port = port;
-        this.handshake = new PeerHandshake(self);
+        this.handshake = new PeerHandshake(self, settings, accepted);
+    }
+
+    /** Posts the responses of a partition loop's turn, with one event for each inbox. Any thread may call it. */
+    public static void answer(List<PeerPort.Answer> answers) {
+        Map<PeerInbox, List<PeerPort.Answer>> byInbox = new LinkedHashMap<>();
+        for (PeerPort.Answer answer : answers) {
+            byInbox.computeIfAbsent(((InboundStream) answer.to()).inbox, any -> new ArrayList<>())
+                    .add(answer);
+        }
+        byInbox.forEach((inbox, own) -> inbox.port.post(() -> own.forEach(PeerPort.Answer::deliver)));
+    }
+
+    /** Closes a stream unless it has ended by then. Any thread may call it. */
+    void closeSoon(InboundStream stream, String why) {
+        port.post(() -> {
+            if (streams.containsKey(stream.inboundId)) {
+                close(stream, why);
+            }
+        });
     }
 
     /** Sets this node's node epoch, and closes the streams that were accepted under another one. */
@@ -58,14 +79,14 @@ public final class PeerInbox {
             port.close(inboundId, pendingHandshakes + " other streams have not completed their handshake yet");
             return;
         }
-        InboundStream stream = new InboundStream(inboundId, nowNanos, settings.answersMax(), this::markHasOutput);
+        InboundStream stream = new InboundStream(this, inboundId, nowNanos, settings.answersMax());
         if (streams.put(inboundId, stream) != null) {
             throw new InvariantException("inbound stream " + inboundId + " was opened twice");
         }
         pendingHandshakes++;
     }
 
-    private void markHasOutput(InboundStream stream) {
+    void markHasOutput(InboundStream stream) {
         if (!stream.hasOutput) {
             stream.hasOutput = true;
             withOutput.add(stream);
@@ -152,16 +173,14 @@ public final class PeerInbox {
     }
 
     private void onHello(InboundStream stream, PeerFrame.Hello hello) {
-        PeerFrame.HelloAnswer answer = handshake.validate(hello);
+        PeerFrame.HelloAnswer answer = handshake.answer(stream, hello);
+        if (answer.accepted()) {
+            stream.hello = hello;
+            pendingHandshakes--;
+        }
         port.write(stream.inboundId, answer);
         if (!answer.accepted()) {
             close(stream, answer.verdict() + ": " + answer.detail());
-            return;
-        }
-        stream.hello = hello;
-        pendingHandshakes--;
-        for (InboundStream other : handshake.add(stream, settings.streamsPerPeerMax())) {
-            close(other, "node " + hello.nodeId() + " has opened newer streams");
         }
     }
 

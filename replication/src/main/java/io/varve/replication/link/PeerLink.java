@@ -29,6 +29,7 @@ public final class PeerLink {
 
     private final NodeIdentity self;
     private final int peerNodeId;
+    private final int number;
     private final LinkSettings settings;
     private final PeerLinkPort port;
     private final OutboundStream[] streams = new OutboundStream[KINDS.length];
@@ -38,6 +39,7 @@ public final class PeerLink {
     private long ownBrokerEpoch = -1;
     private long targetBrokerEpoch = -1;
     private @Nullable UUID peerIncarnation; // as reported in the current connection attempt
+    private int peerLinksMax;
     private long lastStreamId;
     private long nextAttemptNanos;
     private long attemptNanos;
@@ -47,9 +49,11 @@ public final class PeerLink {
     private boolean stopped;
     private boolean padded;
 
-    public PeerLink(NodeIdentity self, int peerNodeId, LinkSettings settings, PeerLinkPort port) {
+    /** @param number distinguishes the links to one node */
+    public PeerLink(NodeIdentity self, int peerNodeId, int number, LinkSettings settings, PeerLinkPort port) {
         this.self = self;
         this.peerNodeId = peerNodeId;
+        this.number = number;
         this.settings = settings;
         this.port = port;
         for (PeerStream kind : KINDS) {
@@ -124,6 +128,7 @@ public final class PeerLink {
                         self.incarnation(),
                         self.versions(),
                         streamId,
+                        number,
                         kind,
                         new PeerFrame.Target(peerNodeId, targetBrokerEpoch)),
                 0);
@@ -248,6 +253,7 @@ public final class PeerLink {
                     nowNanos);
         } else {
             peerIncarnation = answer.incarnation();
+            peerLinksMax = answer.linksMax();
             stream.state = StreamState.UP;
             up = true;
             for (OutboundStream each : streams) {
@@ -384,6 +390,12 @@ public final class PeerLink {
         return Math.min(backoff, times.backoffMaxNanos()) + times.jitterNanos();
     }
 
+    /** Closes the link until the next call of {@link #targetChanged}. That is no failure. */
+    public void suspend(String why, long nowNanos) {
+        targetBrokerEpoch = -1;
+        reconnect(why, nowNanos);
+    }
+
     /** Closes the link permanently. */
     public void stop(String why, long nowNanos) {
         stopped = true;
@@ -392,6 +404,11 @@ public final class PeerLink {
 
     public boolean isUp() {
         return up;
+    }
+
+    /** Returns how many links the other node allowed in the last handshake. */
+    public int peerLinksMax() {
+        return peerLinksMax;
     }
 
     /** Returns how many times the smallest window a partition may have in flight on this link. */

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Thread-safe.</i>
  */
 public final class PushBudget {
-    /** More would only wait in the queue of the link. */
-    private static final long PEER_BYTES_MAX = 64L << 20;
+    /** A peer's part is capped, because the peer may be a smaller node. */
+    public static final long PEER_BYTES_MAX = 64L << 20;
 
     private final long limitBytes;
     private final Map<Integer, Peer> peers = new HashMap<>(); // guarded by this, like all state

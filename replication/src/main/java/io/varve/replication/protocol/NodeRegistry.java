@@ -29,6 +29,11 @@ public interface NodeRegistry {
         return false;
     }
 
+    /** Returns whether the cluster's feature level lets a node keep several links to another. */
+    default boolean allowsSeveralLinks() {
+        return false;
+    }
+
     /** Returns whether the node is drained, and so is expected to stop soon (P54). */
     default boolean isDrained(int nodeId) {
         return false;

@@ -23,6 +23,7 @@ import io.varve.replication.protocol.PeerStream;
 import io.varve.replication.protocol.ReplicaMessage;
 import io.varve.replication.protocol.ReplicaMessage.Nack;
 import io.varve.storage.Chunk;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -32,12 +33,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class PeerInboxTest implements InboxPort {
-    private static final InboxSettings SETTINGS = new InboxSettings(500 * MILLI, 3, 2_000 * MILLI, 4, 2, 5);
+    private static final InboxSettings SETTINGS = new InboxSettings(500 * MILLI, 3, 2_000 * MILLI, 4, 2, 5, 2);
 
     private final List<ReplicaMessage.ToFollower> delivered = new ArrayList<>();
     private final Map<Long, List<PeerFrame>> written = new LinkedHashMap<>();
     private final List<Long> closed = new ArrayList<>();
     private final List<Long> wanted = new ArrayList<>();
+    private final AcceptedStreams accepted = new AcceptedStreams();
+    private final ArrayDeque<Runnable> posted = new ArrayDeque<>();
     private PeerReplies replies = message -> {};
     private long applied = 10;
     private boolean hasReplicas = true;
@@ -55,7 +58,7 @@ class PeerInboxTest implements InboxPort {
     @Test
     void shouldLetInWhoKnowsWhereItIs() {
         assertThat(greet(1, hello(PeerStream.DATA, 1)))
-                .isEqualTo(new PeerFrame.HelloAnswer(HelloVerdict.ACCEPTED, "", TWO_EPOCH, TWO.incarnation(), 1));
+                .isEqualTo(new PeerFrame.HelloAnswer(HelloVerdict.ACCEPTED, "", TWO_EPOCH, TWO.incarnation(), 1, 2));
     }
 
     @Test
@@ -95,7 +98,7 @@ class PeerInboxTest implements InboxPort {
 
     @Test
     void shouldRefuseEverybodyUntilThisNodeIsRegistered() {
-        inbox = new PeerInbox(TWO, SETTINGS, this);
+        inbox = new PeerInbox(TWO, SETTINGS, accepted, this);
         assertThat(greet(1, hello(PeerStream.DATA, 1)).verdict()).isEqualTo(HelloVerdict.OTHER_INCARNATION);
     }
 
@@ -105,6 +108,27 @@ class PeerInboxTest implements InboxPort {
         greet(2, hello(CLUSTER, ONE_EPOCH + 1, ProtocolRange.CURRENT, new PeerFrame.Target(2, TWO_EPOCH)));
         assertThat(closed).containsExactly(1L);
         assertThat(greet(3, hello(PeerStream.CONTROL, 9)).verdict()).isEqualTo(HelloVerdict.STALE_CALLER);
+    }
+
+    @Test
+    void shouldCloseAnOlderIncarnationsStreamInAnotherInbox() {
+        PeerInbox first = inbox;
+        greet(1, hello(PeerStream.DATA, 1));
+        inbox = registered();
+
+        greet(2, hello(CLUSTER, ONE_EPOCH + 1, ProtocolRange.CURRENT, new PeerFrame.Target(2, TWO_EPOCH)));
+
+        assertThat(first.streamCount()).isZero();
+        assertThat(inbox.streamCount()).isOne();
+    }
+
+    @Test
+    void shouldCountAndOrderTheStreamsOfEachLinkSeparately() {
+        for (int link = 0; link < 4; link++) {
+            assertThat(greet(link, hello(link, PeerStream.DATA, 9 - link)).accepted())
+                    .isTrue();
+        }
+        assertThat(closed).isEmpty();
     }
 
     @Test
@@ -305,7 +329,7 @@ class PeerInboxTest implements InboxPort {
     }
 
     private PeerInbox registered() {
-        PeerInbox made = new PeerInbox(TWO, SETTINGS, this);
+        PeerInbox made = new PeerInbox(TWO, SETTINGS, accepted, this);
         made.registered(TWO_EPOCH);
         return made;
     }
@@ -313,6 +337,9 @@ class PeerInboxTest implements InboxPort {
     private PeerFrame.HelloAnswer greet(long id, PeerFrame.Hello hello) {
         inbox.opened(id, now);
         inbox.onFrame(id, hello, now);
+        while (!posted.isEmpty()) {
+            posted.remove().run();
+        }
         return (PeerFrame.HelloAnswer) written.getOrDefault(id, List.of()).get(0);
     }
 
@@ -326,6 +353,10 @@ class PeerInboxTest implements InboxPort {
     }
 
     private static PeerFrame.Hello hello(PeerStream kind, long streamId) {
+        return hello(0, kind, streamId);
+    }
+
+    private static PeerFrame.Hello hello(int link, PeerStream kind, long streamId) {
         return new PeerFrame.Hello(
                 CLUSTER,
                 1,
@@ -333,6 +364,7 @@ class PeerInboxTest implements InboxPort {
                 ONE.incarnation(),
                 ProtocolRange.CURRENT,
                 streamId,
+                link,
                 kind,
                 new PeerFrame.Target(2, TWO_EPOCH));
     }
@@ -340,7 +372,7 @@ class PeerInboxTest implements InboxPort {
     private static PeerFrame.Hello hello(
             UUID cluster, long brokerEpoch, ProtocolRange versions, PeerFrame.Target target) {
         return new PeerFrame.Hello(
-                cluster, 1, brokerEpoch, new UUID(7, brokerEpoch), versions, 1, PeerStream.DATA, target);
+                cluster, 1, brokerEpoch, new UUID(7, brokerEpoch), versions, 1, 0, PeerStream.DATA, target);
     }
 
     private List<ReplicaMessage> answers(long id) {
@@ -356,6 +388,11 @@ class PeerInboxTest implements InboxPort {
     private List<NackCode> nacks(long id) {
         inbox.endOfTurn(now);
         return answers(id).stream().map(answer -> ((Nack) answer).code()).toList();
+    }
+
+    @Override
+    public void post(Runnable event) {
+        posted.add(event);
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.varve.replication.protocol.PeerReplies;
 import io.varve.replication.protocol.PeerStream;
 import io.varve.replication.protocol.ReplicaMessage;
 import io.varve.storage.Chunk;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -44,6 +45,7 @@ class PeerLinkRandomTest {
     }
 
     private static final class World implements PeerLinkPort, InboxPort {
+        private final ArrayDeque<Runnable> posted = new ArrayDeque<>();
         private final Random random;
         private final String where;
         private final LinkSettings settings;
@@ -73,11 +75,19 @@ class PeerLinkRandomTest {
                             ? new LinkSettings.Limits(1_500, 4_000, 1_000, 300, 5_000, 40)
                             : new LinkSettings.Limits(6_000, 20_000, 3_000, 800, 60_000, 4_000));
             faultPercent = random.nextInt(4);
-            link = new PeerLink(LinkMessages.ONE, 2, settings, this);
+            link = new PeerLink(LinkMessages.ONE, 2, 0, settings, this);
             inbox = new PeerInbox(
-                    LinkMessages.TWO, new InboxSettings(500 * MILLI, 3, 2_000 * MILLI, 16, 4, 4_000), this);
+                    LinkMessages.TWO,
+                    new InboxSettings(500 * MILLI, 3, 2_000 * MILLI, 16, 4, 4_000, 1),
+                    new AcceptedStreams(),
+                    this);
             leaders = new FakeLeaders(PARTITIONS + 1, where);
             followers = new FakeFollowers(PARTITIONS, where); // of the last one there is no replica
+        }
+
+        @Override
+        public void post(Runnable event) {
+            posted.add(event);
         }
 
         void run() {
@@ -153,6 +163,9 @@ class PeerLinkRandomTest {
         private void turn() {
             while (!answers.isEmpty()) { // A full queue answers a leader's reaction at once.
                 leaders.answered(answers.remove(0), link, now);
+            }
+            while (!posted.isEmpty()) {
+                posted.remove().run();
             }
             inbox.endOfTurn(now);
             link.endOfTurn(now);

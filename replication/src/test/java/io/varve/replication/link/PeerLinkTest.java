@@ -30,7 +30,7 @@ class PeerLinkTest {
             new LinkSettings.Limits(4_000, 10_000, 2_000, 1_000, 40_000, 1_000));
 
     private final RecordingLinkPort port = new RecordingLinkPort();
-    private PeerLink link = new PeerLink(ONE, 2, SETTINGS, port);
+    private PeerLink link = new PeerLink(ONE, 2, 0, SETTINGS, port);
     private long now = 1_000;
 
     @AfterEach
@@ -97,7 +97,7 @@ class PeerLinkTest {
         link.onFrame(
                 PeerStream.CONTROL,
                 port.id(PeerStream.CONTROL),
-                new PeerFrame.HelloAnswer(HelloVerdict.ACCEPTED, "", TWO_EPOCH, ONE.incarnation(), 1),
+                new PeerFrame.HelloAnswer(HelloVerdict.ACCEPTED, "", TWO_EPOCH, ONE.incarnation(), 1, 1),
                 now);
         assertThat(port.disconnected).hasSize(3);
     }
@@ -236,7 +236,7 @@ class PeerLinkTest {
     @CsvSource({"1, 1", "10, 2", "60, 3"})
     void shouldGrowAPartitionsWindowWithTheRoundTripToThreeQuartersOfTheStreams(int millis, int factor) { // P58
         var limits = new LinkSettings.Limits(1_000, 4_000, 100_000, 1_000, 40_000, 1_000);
-        link = new PeerLink(ONE, 2, new LinkSettings(SETTINGS.times(), limits), port);
+        link = new PeerLink(ONE, 2, 0, new LinkSettings(SETTINGS.times(), limits), port);
         up();
         link.endOfTurn(now);
         now += millis * MILLI;
@@ -390,7 +390,10 @@ class PeerLinkTest {
         long id = port.id(kind);
         link.streamUp(kind, id, now);
         link.onFrame(
-                kind, id, new PeerFrame.HelloAnswer(HelloVerdict.ACCEPTED, "", brokerEpoch, TWO.incarnation(), 1), now);
+                kind,
+                id,
+                new PeerFrame.HelloAnswer(HelloVerdict.ACCEPTED, "", brokerEpoch, TWO.incarnation(), 1, 1),
+                now);
     }
 
     private int answeredPulses;

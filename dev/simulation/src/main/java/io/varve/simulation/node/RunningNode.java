@@ -127,7 +127,8 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
         this.push = new ReplicaPush(
                 self,
                 new PushDependencies(partitionLoops, this::partition, this),
-                PushSettings.forBatchesUpTo(MAX_BATCH_BYTES, "simulation"),
+                PushSettings.forBatchesUpTo(MAX_BATCH_BYTES, "simulation")
+                        .withLinksMax(TightLimits.linksMax(host.nodeId())),
                 new InSyncRequests(host.nodeId(), control.controller()::alterPartition),
                 timedPeers,
                 host::linkSettings);

@@ -4,13 +4,15 @@ package io.varve.simulation.node;
 import io.varve.loop.Loop;
 import io.varve.node.push.PeerTransport;
 import io.varve.replication.link.PeerFrame;
+import io.varve.replication.protocol.LinkId;
 import io.varve.replication.protocol.PeerStream;
 import io.varve.simulation.engine.NetStream;
 import io.varve.simulation.engine.Network;
 import io.varve.simulation.engine.StreamHandler;
 import io.varve.simulation.engine.StreamKind;
-import java.util.Objects;
+import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The streams between nodes, on the simulated network. */
@@ -18,7 +20,8 @@ final class SimPeers implements PeerTransport {
     private final int node;
     private final Network network;
     private final Loop.Factory loops;
-    private @Nullable Inbox inbox;
+    private List<Inbox> inboxes = List.of();
+    private int accepted;
 
     SimPeers(int node, Network network, Loop.Factory loops) {
         this.node = node;
@@ -32,8 +35,8 @@ final class SimPeers implements PeerTransport {
     }
 
     @Override
-    public void serve(Inbox own) {
-        inbox = own;
+    public void serve(Function<Loop.Factory, Inbox> create) {
+        inboxes = List.of(create.apply(loops), create.apply(loops));
     }
 
     private static StreamKind kind(PeerStream stream) {
@@ -45,9 +48,9 @@ final class SimPeers implements PeerTransport {
     }
 
     @Override
-    public Dialled dial(Loop loop, int to, PeerStream kind, long streamId, Events events) {
+    public Dialled dial(Loop loop, LinkId to, PeerStream kind, long streamId, Events events) {
         Outbound stream = new Outbound(loop, kind, streamId, events);
-        stream.net = network.dial(node, to, kind(kind), kind, stream);
+        stream.net = network.dial(node, to.node(), kind(kind), kind, stream);
         return stream;
     }
 
@@ -131,7 +134,7 @@ final class SimPeers implements PeerTransport {
 
     /** Somebody dialled. */
     StreamHandler accept(NetStream stream) {
-        Inbox to = Objects.requireNonNull(inbox);
+        Inbox to = inboxes.get(accepted++ % inboxes.size());
         long id = to.opened(new Inbound() {
             @Override
             public void taken() {}

@@ -81,6 +81,11 @@ final class TightLimits {
         return nodeId % 2 == 0 ? new NodePush(1, 40_000, 8_000) : new NodePush(1, 6_000, 1_000);
     }
 
+    /** Every third node allows one link, so its peers must close their second. */
+    static int linksMax(int nodeId) {
+        return nodeId % 3 == 0 ? 1 : 2;
+    }
+
     /** A topic's logs and replicas: small enough that edges occur all the time. */
     static TopicSettings topic(TopicImage topic, int nodeId) {
         ReplicaSettings normal = TopicSettings.of(topic, nodeId).replica();
