@@ -14,6 +14,7 @@ import io.varve.node.push.ReplicaPush;
 import io.varve.proto.Release;
 import io.varve.replication.link.NodeIdentity;
 import io.varve.replication.link.ProtocolRange;
+import io.varve.storage.file.DescriptorShares;
 import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -43,7 +44,10 @@ final class PushStep implements NodeStep {
                 base.data().directory().identity().clusterId(), nodeId, UUID.randomUUID(), ProtocolRange.CURRENT);
         PushSettings settings = PushSettings.forBatchesUpTo(MemoryPlan.BATCH_BYTES_MAX, "varve-node/" + Release.VERSION)
                 .scaled(base.config().cluster().membership().timeoutFactor())
-                .forLoops(base.config().threads().partitionLoops(), MemoryPlan.CURRENT);
+                .forLoops(
+                        base.config().threads().partitionLoops(),
+                        MemoryPlan.CURRENT,
+                        DescriptorShares.ofThisProcess().portConnections());
         GrpcPeers transport = new GrpcPeers(
                 base.threads().network(),
                 base.peers().channels()::address,

@@ -4,6 +4,7 @@ package io.varve.node.push;
 import io.varve.node.config.MemoryPlan;
 import io.varve.replication.link.InboxSettings;
 import io.varve.replication.link.LinkSettings;
+import io.varve.replication.protocol.PeerStream;
 import io.varve.transport.ChannelSettings;
 import java.util.concurrent.TimeUnit;
 
@@ -56,9 +57,14 @@ public record PushSettings(
                 channels);
     }
 
-    /** Returns these settings with a link for every two partition loops, if the memory allows several. */
-    public PushSettings forLoops(int partitionLoops, MemoryPlan memory) {
-        int links = memory.hasRoomForSeveralLinks() ? Math.clamp(partitionLoops / 2, 1, LINKS_MAX) : 1;
+    /**
+     * Returns these settings with a link for every two partition loops, if the memory allows several.
+     *
+     * @param peerPortConnections the peer port's limit, of which the links of all peers may take half
+     */
+    public PushSettings forLoops(int partitionLoops, MemoryPlan memory, int peerPortConnections) {
+        int wanted = Math.min(partitionLoops / 2, peerPortConnections / 2 / (2 * PeerStream.values().length));
+        int links = memory.hasRoomForSeveralLinks() ? Math.clamp(wanted, 1, LINKS_MAX) : 1;
         return withLinksMax(Integer.highestOneBit(links));
     }
 
