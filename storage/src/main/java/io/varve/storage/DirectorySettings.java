@@ -16,9 +16,10 @@ import java.util.concurrent.Executor;
  * @param journal when logs are flushed together through the journal
  */
 public record DirectorySettings(IoPool ioPool, LogSettings logDefaults, InstantSource clock, JournalSettings journal) {
+    /** Returns settings without a journal. */
     public static DirectorySettings of(Executor ioPool) {
         return new DirectorySettings(
-                IoPool.of(ioPool), LogSettings.DEFAULT, InstantSource.system(), JournalSettings.DEFAULT);
+                IoPool.of(ioPool), LogSettings.DEFAULT, InstantSource.system(), JournalSettings.OFF);
     }
 
     public DirectorySettings withJournal(JournalSettings other) {

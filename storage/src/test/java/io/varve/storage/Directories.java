@@ -37,7 +37,7 @@ final class Directories {
     }
 
     static DataDirectory open(FileStore files, Path path, LogSettings settings, IoPool ioPool) throws LogException {
-        return open(files, path, settings, ioPool, JournalSettings.DEFAULT);
+        return open(files, path, settings, ioPool, JournalSettings.OFF);
     }
 
     static DataDirectory open(FileStore files, Path path, LogSettings settings, IoPool ioPool, JournalSettings journal)
@@ -97,7 +97,6 @@ final class Directories {
     /** Returns settings with which one or two logs use the journal and soon reach all its limits. */
     static JournalSettings smallJournal(Random random) {
         return new JournalSettings(
-                1 + random.nextInt(2),
                 random.nextInt(8) * 1000,
                 12_000 + random.nextInt(20_000),
                 2 + random.nextInt(4),

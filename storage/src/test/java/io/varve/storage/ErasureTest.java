@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ErasureTest extends LogFixture {
     private static final String SECRET = "born-1984-in-Ghent";
     private static final LogSettings SETTINGS = LogSettings.DEFAULT;
-    private static final JournalSettings ALWAYS = new JournalSettings(1, 64 << 10, 64 << 10, 4, 32 << 10, 0);
+    private static final JournalSettings ALWAYS = new JournalSettings(64 << 10, 64 << 10, 4, 32 << 10, 0);
     private static final LogId OTHER = new LogId(new UUID(1, 2), 1);
     private static final long GRACE_NANOS = Duration.ofMinutes(15).toNanos();
     private static final long DUE_NANOS = SETTINGS.segmentAge().toNanos() + GRACE_NANOS;

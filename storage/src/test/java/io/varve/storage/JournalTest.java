@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 /** Logs that are flushed together in the directory's journal, and what a power loss leaves of them. */
 class JournalTest extends LogFixture {
     private static final LogSettings SETTINGS = LogSettings.DEFAULT;
-    private static final JournalSettings ALWAYS = new JournalSettings(1, 64 << 10, 16 << 10, 2, 32 << 10, 0);
+    private static final JournalSettings ALWAYS = new JournalSettings(64 << 10, 16 << 10, 2, 32 << 10, 0);
     private static final Path FIRST_FILE = Directories.ROOT.resolve("journal/00.journal");
     private static final LogId OTHER = new LogId(new UUID(1, 2), 1);
 
@@ -69,10 +69,16 @@ class JournalTest extends LogFixture {
     }
 
     @Test
-    void shouldWriteWholeBlocksSoThatTheKernelNeedNotReadThem() throws Exception {
+    void shouldFillAFileWithZerosSoThatLaterGroupsOverwriteWholeBlocks() throws Exception {
         append(Directories.LOG, 1, "a");
+        assertThat(files.contents(FIRST_FILE)).hasSize(16 << 10);
 
-        assertThat(files.contents(FIRST_FILE)).hasSize(4096);
+        append(Directories.LOG, 1, "b");
+
+        assertThat(files.contents(FIRST_FILE)).hasSize(16 << 10);
+        assertThat(files.contents(FIRST_FILE)[4096])
+                .as("the start of the second group")
+                .isNotZero();
     }
 
     @Test

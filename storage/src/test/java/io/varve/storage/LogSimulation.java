@@ -52,7 +52,7 @@ final class LogSimulation {
                 .withIndexIntervalBytes(random.nextInt(400))
                 .withCompaction(
                         new CompactionSettings(random.nextBoolean(), 0, 0, Long.MAX_VALUE, random.nextInt(100)));
-        journal = random.nextBoolean() ? JournalSettings.DEFAULT : Directories.smallJournal(random);
+        journal = random.nextBoolean() ? JournalSettings.OFF : Directories.smallJournal(random);
         rots = random.nextInt(3) == 0;
         rot = new LogRot(random, files);
         DataDirectory.format(files, Directories.ROOT, Directories.IDENTITY);

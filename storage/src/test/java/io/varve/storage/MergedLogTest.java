@@ -26,7 +26,7 @@ class MergedLogTest extends LogFixture {
                 Directories.ROOT,
                 LogSettings.DEFAULT,
                 IoPool.of(Runnable::run),
-                new JournalSettings(1, 64 << 10, 16 << 10, 2, 0, 0));
+                new JournalSettings(64 << 10, 16 << 10, 2, 0, 0));
         log = directory.create(Directories.LOG, LogSettings.DEFAULT);
         for (int i = 0; i < 3; i++) {
             assertThat(log.stage(Batches.at(i, 1, Batches.produced(1, "value"))))

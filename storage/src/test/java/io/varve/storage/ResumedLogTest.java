@@ -30,7 +30,7 @@ class ResumedLogTest extends LogFixture {
                 Directories.ROOT,
                 LogSettings.DEFAULT,
                 IoPool.of(Runnable::run),
-                new JournalSettings(1, 64 << 10, 16 << 10, 2, 0, 0));
+                new JournalSettings(64 << 10, 16 << 10, 2, 0, 0));
         log = directory.find(LOG).orElseThrow();
         appendPairs(1, 2);
         log.flush().join();

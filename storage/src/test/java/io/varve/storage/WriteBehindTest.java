@@ -21,7 +21,7 @@ class WriteBehindTest extends LogFixture {
 
     private final StepExecutor pool = new StepExecutor(false);
     private final AtomicInteger tasks = new AtomicInteger();
-    private JournalSettings settings = new JournalSettings(1, 64 << 10, 4 << 20, 2, BUDGET_BYTES, 0);
+    private JournalSettings settings = new JournalSettings(64 << 10, 4 << 20, 2, BUDGET_BYTES, 0);
 
     WriteBehindTest() throws Exception {
         DataDirectory.format(files, Directories.ROOT, Directories.IDENTITY);
@@ -50,6 +50,11 @@ class WriteBehindTest extends LogFixture {
 
     private PartitionLog log(int partition) throws Exception {
         return directory.create(new LogId(new UUID(1, 2), partition), LogSettings.DEFAULT);
+    }
+
+    /** The journal then needs new space for every group. */
+    private void leaveNoRoomForZeros() {
+        files.setCapacityBytes(files.usedBytes() + (32 << 20));
     }
 
     private void stage(int partition, String value) throws Exception {
@@ -141,6 +146,7 @@ class WriteBehindTest extends LogFixture {
 
     @Test
     void shouldKeepFlushedBatchesWhileTheDiskIsTooFullForThem() throws Exception {
+        leaveNoRoomForZeros();
         append("a", "b", "c");
         files.setCapacityBytes(files.usedBytes() + 80);
 
@@ -190,6 +196,7 @@ class WriteBehindTest extends LogFixture {
 
     @Test
     void shouldNotRecoverBatchesOfAGroupThatDidNotFitOnTheDisk() throws Exception {
+        leaveNoRoomForZeros();
         append("a");
         stage(0, "b".repeat(20_000));
         stage(0, "refused"); // These two wait for the previous batch, and form the next group.
@@ -220,24 +227,6 @@ class WriteBehindTest extends LogFixture {
     }
 
     @Test
-    void shouldUseTheJournalOnlyWhileManyLogsReceiveBatches() throws Exception {
-        settings = new JournalSettings(4, 64 << 10, 16 << 20, 2, BUDGET_BYTES, 0);
-        crashAndRestart();
-        appendToEach(3, "a");
-        assertThat(files.exists(JOURNAL)).isFalse();
-
-        appendToEach(4, "b");
-        append("c");
-        assertThat(deferredBytes()).isPositive();
-
-        for (int i = 0; i < 2048; i++) {
-            stage(0, "d");
-        }
-        append("e", "f");
-        assertThat(deferredBytes()).isZero();
-    }
-
-    @Test
     void shouldKeepTheDeferredBatchesOfADamagedLogAcrossRestarts() throws Exception {
         append("a");
         var unused = log(0).flush();
@@ -258,6 +247,7 @@ class WriteBehindTest extends LogFixture {
 
     @Test
     void shouldWriteTheDeferredBatchesOfAFailedLogBeforeItIsSetAside() throws Exception {
+        leaveNoRoomForZeros();
         append("a", "b", "c");
         LogId id = log(0).id();
         files.setCapacityBytes(files.usedBytes() + 80);

@@ -37,11 +37,8 @@ public final class FlushAtScale {
         int batchBytes = Integer.parseInt(args[0]);
         int seconds = Integer.parseInt(args[1]);
         for (String logs : Arrays.asList(args).subList(2, args.length)) {
-            JournalSettings with = JournalSettings.DEFAULT;
-            JournalSettings without =
-                    new JournalSettings(JournalSettings.NEVER, with.maxGroupBytes(), with.fileBytes(), with.files());
-            new FlushAtScale().run("own files", without, Integer.parseInt(logs), batchBytes, seconds);
-            new FlushAtScale().run("journal", with, Integer.parseInt(logs), batchBytes, seconds);
+            new FlushAtScale().run("own files", JournalSettings.OFF, Integer.parseInt(logs), batchBytes, seconds);
+            new FlushAtScale().run("journal", JournalSettings.DEFAULT, Integer.parseInt(logs), batchBytes, seconds);
         }
     }
 

@@ -417,7 +417,7 @@ public final class OpenDirectory implements DataDirectory, LogHome {
 
     @Override
     public long flushedLogBatches() {
-        return journal.activeLogs().batches();
+        return journal.batches().sum();
     }
 
     @Override

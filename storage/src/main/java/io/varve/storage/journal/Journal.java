@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,12 +38,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class Journal {
     private static final Logger LOG = LoggerFactory.getLogger(Journal.class);
-
-    /**
-     * With few logs, the journal pays because it overwrites blocks, so that its flush has no file metadata to commit. That needs a file to be
-     * reused, so such a directory uses the journal only after this many batches.
-     */
-    private static final long FEW_LOGS_FROM_BATCHES = 10_000;
 
     /** The result of a {@link FlushRequest}. */
     public enum Outcome {
@@ -78,7 +73,7 @@ public final class Journal {
     private final JournalFolder folder;
     private final JournalSettings settings;
     private final Logs logs;
-    private final ActiveLogs activeLogs = new ActiveLogs();
+    private final LongAdder batches = new LongAdder();
     private final WriteBehindBudget writeBehind;
     private final JournalWriter writer;
     private final JournalQueue queue;
@@ -134,11 +129,12 @@ public final class Journal {
         boolean keep = setAside && openingScan != null;
         openingScan = null;
         folder.discard(keep);
-        writer.setUsable(settings.fromLogs() != JournalSettings.NEVER);
+        writer.setUsable(settings.maxGroupBytes() > 0);
     }
 
-    public ActiveLogs activeLogs() {
-        return activeLogs;
+    /** Returns the counter of the batches that must be flushed, here or in their segments. */
+    public LongAdder batches() {
+        return batches;
     }
 
     public WriteBehindBudget writeBehind() {
@@ -147,9 +143,7 @@ public final class Journal {
 
     /** Returns whether a group of this size is cheaper to flush here than in its log's own file. */
     public boolean wants(long groupBytes) {
-        return writer.isUsable()
-                && groupBytes <= settings.maxGroupBytes()
-                && (activeLogs.count() >= settings.fromLogs() || activeLogs.batches() >= FEW_LOGS_FROM_BATCHES);
+        return writer.isUsable() && groupBytes <= settings.maxGroupBytes();
     }
 
     /** Returns whether writes to a segment of this size may be deferred while the journal has the batches. */

@@ -21,15 +21,22 @@ final class JournalFile {
     /** Recovery keeps every entry on the heap, so a file of very small batches is full early. */
     private static final int MAX_ENTRIES = 64 << 10;
 
+    /** A file grows by this many zeros at a time, so that the flushes of the next groups have no size or allocation to commit. */
+    static final int GROWTH_BYTES = 1 << 20;
+
     /** Groups are padded to whole blocks. To write a part of a block that has left the page cache, the kernel would first read it from the disk. */
-    private static final ByteBuffer PADDING =
-            ByteBuffer.allocateDirect(GroupFormat.BLOCK_BYTES).asReadOnlyBuffer();
+    private static final ByteBuffer ZEROS =
+            ByteBuffer.allocateDirect(GROWTH_BYTES + GroupFormat.BLOCK_BYTES).asReadOnlyBuffer();
+
+    /** The zeros cost about as much as the commits that they save for groups of this size. */
+    private static final int GROWING_GROUP_BYTES_MAX = 64 << 10;
 
     private final Path path;
     private final StoreFile file;
     private final Map<LogId, Long> ends = new HashMap<>();
     private int entries;
     private long position;
+    private long sizeBytes;
     private long firstSequence;
     /** Whether the file was created beyond the limits in order to record a truncation. It accepts no batches until it is reused. */
     private boolean extra;
@@ -76,14 +83,25 @@ final class JournalFile {
         return position + groupBytes <= fileBytes && entries < MAX_ENTRIES;
     }
 
-    /** Writes a group at the current position, which only {@link #flushed} advances. */
-    void write(ByteBuffer header, List<ByteBuffer> batches, long groupBytes) throws IOException {
+    /** Returns whether a group of this size would make the file larger, and is small enough to gain from zeros behind it. */
+    boolean wantsZeros(long groupBytes) {
+        return position + groupBytes > sizeBytes && groupBytes <= GROWING_GROUP_BYTES_MAX;
+    }
+
+    /**
+     * Writes a group at the current position, which only {@link #flushed} advances.
+     *
+     * @param zerosBelow the position up to which zeros may follow the group
+     */
+    void write(ByteBuffer header, List<ByteBuffer> batches, long groupBytes, long zerosBelow) throws IOException {
+        long groupEnd = position + GroupFormat.aligned(groupBytes);
+        long end = Math.clamp(GroupFormat.aligned(zerosBelow), groupEnd, groupEnd + GROWTH_BYTES);
         ByteBuffer[] group = new ByteBuffer[batches.size() + 2];
         group[0] = header;
         for (int i = 0; i < batches.size(); i++) {
             group[i + 1] = batches.get(i);
         }
-        group[group.length - 1] = PADDING.slice(0, (int) (GroupFormat.aligned(groupBytes) - groupBytes));
+        group[group.length - 1] = ZEROS.slice(0, (int) (end - position - groupBytes));
         long at = position;
         int done = 0;
         try {
@@ -99,11 +117,13 @@ final class JournalFile {
             }
             throw e;
         }
+        sizeBytes = Math.max(sizeBytes, end);
     }
 
     /** Removes a partly written group. Its logs may assign the same offsets to other batches, so recovery must not find it. */
     private void removePartialGroup() throws JournalFlushException {
         try {
+            sizeBytes = position;
             file.truncate(position);
         } catch (IOException e) {
             throw failed("truncation", e);
@@ -135,6 +155,7 @@ final class JournalFile {
             begin(firstSequence);
         }
         if (file.size() > position) {
+            sizeBytes = position;
             file.truncate(position);
             force();
         }

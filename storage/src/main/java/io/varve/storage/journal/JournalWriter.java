@@ -38,7 +38,7 @@ final class JournalWriter {
     /** A file with few logs is full at this size, plus what is kept for each log. */
     private static final long MIN_FILE_BYTES = 8 << 20;
 
-    /** A third or later file is created only while the disk has room for this many. */
+    /** A third or later file is created, and zeros are written, only while the disk has room for this many times as much. */
     private static final int ROOM_IN_FILES = 64;
 
     private final JournalFolder folder;
@@ -155,7 +155,9 @@ final class JournalWriter {
         for (GroupFormat.Entry entry : entries) {
             file.recordEntry(entry);
         }
-        file.write(header, batches, bytes);
+        // On a nearly full disk, zeros would take the space that deletions need.
+        boolean fills = file.wantsZeros(bytes) && folder.freeBytes() / ROOM_IN_FILES >= JournalFile.GROWTH_BYTES;
+        file.write(header, batches, bytes, fills && !batches.isEmpty() ? fullBytes(file) : 0);
         file.force();
         file.flushed(bytes);
         flushedSequence = lastSequence;
@@ -177,9 +179,7 @@ final class JournalWriter {
 
     private @Nullable JournalFile fileFor(long bytes, boolean mustHaveRoom) throws IOException {
         JournalFile active = current;
-        boolean fits = active != null
-                && active.hasRoom(
-                        bytes, Math.min(settings.fileBytes(), MIN_FILE_BYTES + active.logCount() * KEPT_BYTES_PER_LOG));
+        boolean fits = active != null && active.hasRoom(bytes, fullBytes(active));
         if (active != null && fits && (mustHaveRoom || !active.isExtra())) {
             return active;
         }
@@ -214,6 +214,10 @@ final class JournalWriter {
             }
         }
         return next;
+    }
+
+    private long fullBytes(JournalFile file) {
+        return Math.min(settings.fileBytes(), MIN_FILE_BYTES + file.logCount() * KEPT_BYTES_PER_LOG);
     }
 
     private boolean mayGrowTo(int count) throws IOException {

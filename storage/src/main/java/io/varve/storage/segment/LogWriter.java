@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The I/O task of one log. It takes the staged chunks as a group, writes them with one gathering write per segment, flushes once if the
- * durability is {@code flushed}, and reports the progress. Chunks that are staged during a flush form the next group (group commit). While
- * many logs are active, the directory's journal flushes their groups together.
+ * durability is {@code flushed}, and reports the progress. Chunks that are staged during a flush form the next group (group commit). The
+ * directory's journal flushes small groups instead, those of all logs together.
  *
  * <p>The pool runs one task per log at a time. A log that still has work after a few groups moves to the end of the pool's queue. In a
  * stepwise {@link IoPool}, each run is one step.

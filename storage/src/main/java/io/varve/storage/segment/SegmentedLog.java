@@ -28,7 +28,6 @@ import io.varve.storage.ProducerSnapshot;
 import io.varve.storage.ReadCache;
 import io.varve.storage.TimestampOffset;
 import io.varve.storage.file.FileStore;
-import io.varve.storage.journal.ActiveLogs;
 import io.varve.storage.segment.compaction.CompactionPlan;
 import io.varve.storage.segment.compaction.LogCompaction;
 import io.varve.storage.segment.recovery.LogRecovery;
@@ -64,7 +63,6 @@ public final class SegmentedLog implements PartitionLog {
     private final FileStore files;
     private final Retention retention;
     private final LogArrivals arrivals = new LogArrivals(this);
-    private long activeWindow = ActiveLogs.NEVER; // confined to the partition loop
 
     /** The segments below the log start offset whose files have not been deleted yet. */
     // volatile: set by the I/O task, read by the deleting task
@@ -158,7 +156,7 @@ public final class SegmentedLog implements PartitionLog {
             assignEpoch(chunk.leaderEpoch(), expected);
         }
         if (state.settings().durability() == Durability.FLUSHED) {
-            activeWindow = state.home.journal().activeLogs().countBatch(activeWindow);
+            state.home.journal().batches().increment();
         }
         if (!writer.work().stage(chunk)) {
             chunk.release();

@@ -142,6 +142,6 @@ final class TightLimits {
 
     /** Nodes of both kinds side by side: every other one flushes in its journal, whose files are soon full. */
     static JournalSettings journal(int nodeId) {
-        return nodeId % 2 == 0 ? JournalSettings.DEFAULT : new JournalSettings(1, 64 << 10, 32 << 10, 2, 16 << 10, 0);
+        return nodeId % 2 == 0 ? JournalSettings.OFF : new JournalSettings(64 << 10, 32 << 10, 2, 16 << 10, 0);
     }
 }
