@@ -29,7 +29,7 @@ final class CsvInput implements RecordSource {
     private final long headerLine;
     private final List<String> names;
     private final List<Column> columns = new ArrayList<>();
-    private final JsonWriter writer = new JsonWriter();
+    private final JsonWriter writer;
     private final Matcher number = NUMBER.matcher("");
 
     private @Nullable List<String> previous;
@@ -49,9 +49,15 @@ final class CsvInput implements RecordSource {
     }
 
     /** @param schemaTypes gives the types of a column that {@code --types} does not name */
-    CsvInput(TextInput text, CsvOptions options, Function<String, Set<String>> schemaTypes, Consumer<String> notices)
+    CsvInput(
+            TextInput text,
+            CsvOptions options,
+            Function<String, Set<String>> schemaTypes,
+            JsonWriter writer,
+            Consumer<String> notices)
             throws IOException {
         this.options = options;
+        this.writer = writer;
         this.notices = notices;
         rows = new CsvRows(text, options.separator(), options.headerLine);
         header = options.columns.isEmpty() || options.headerLine > 0 ? rows.next() : null;

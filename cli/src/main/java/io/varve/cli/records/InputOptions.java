@@ -7,8 +7,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -111,31 +109,23 @@ final class InputOptions {
             return notingCsv(template.read(input.stream(), quiet ? notice -> {} : notices), input.name(), notices);
         }
         boolean hasDefaultKey = command.findOption("--key").getValue() != null;
-        return new RecordSource() {
-            private @Nullable RecordSource source;
-
-            @Override
-            public @Nullable InputRecord next() throws IOException {
-                // A file is checked first, so that a refused one can be corrected and sent again without duplicates.
-                if (source == null && input.canReopen()) {
-                    try (InputStream again = Files.newInputStream(Path.of(input.name()))) {
-                        RecordSource all = fields(again, schemas, hasDefaultKey, notice -> {});
-                        while (all.next() != null) {}
-                    }
-                }
-                source = source != null ? source : fields(input.stream(), schemas, hasDefaultKey, notices);
-                return source.next();
-            }
-        };
+        return new CheckedFile(
+                input,
+                (stream, to) -> fields(stream, schemas, hasDefaultKey, to),
+                notices,
+                CheckedFile.MAX_SPOOL_BYTES);
     }
 
     private RecordSource fields(
             InputStream stream, SchemaOptions schemas, boolean hasDefaultKey, Consumer<String> notices)
             throws IOException {
         TextInput text = new TextInput(stream, encoding);
-        RecordSource values =
-                isFormat("csv") ? new CsvInput(text, csv, schemas.fieldTypes(), notices) : new ObjectInput(text);
-        return keyField == null ? values : new KeyField(values, keyField, hasDefaultKey, schemas.encodesKeys());
+        KeyField key = keyField == null ? null : new KeyField(keyField, hasDefaultKey, schemas.encodesKeys());
+        JsonWriter writer = key == null ? new JsonWriter() : new JsonWriter(key::watching);
+        RecordSource values = isFormat("csv")
+                ? new CsvInput(text, csv, schemas.fieldTypes(), writer, notices)
+                : new ObjectInput(text, writer);
+        return key == null ? values : () -> key.addTo(values.next());
     }
 
     /** Gives one notice if a format string splits what appears to be CSV: the file is named so, or a key ends within its quotes. */

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.fasterxml.jackson.core.util.ByteArrayBuilder;
 import java.io.IOException;
+import java.util.function.UnaryOperator;
 
 /** Writes JSON values one after another, each into an array of its own. It cannot be used after a failure. Confined to one thread. */
 final class JsonWriter {
@@ -19,7 +20,11 @@ final class JsonWriter {
     private final JsonGenerator generator;
 
     JsonWriter() throws IOException {
-        generator = JSON.createGenerator(bytes);
+        this(UnaryOperator.identity());
+    }
+
+    JsonWriter(UnaryOperator<JsonGenerator> wrapper) throws IOException {
+        generator = wrapper.apply(JSON.createGenerator(bytes));
     }
 
     JsonGenerator generator() {

@@ -11,11 +11,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads JSON objects, one after another or in an array, as the values of records. Confined to one thread. */
 final class ObjectInput implements RecordSource {
-    private final JsonWriter writer = new JsonWriter();
+    private final JsonWriter writer;
     private final TextInput text;
     private final JsonParser parser;
 
-    ObjectInput(TextInput text) throws IOException {
+    ObjectInput(TextInput text, JsonWriter writer) throws IOException {
+        this.writer = writer;
         this.text = text;
         parser =
                 JsonWriter.JSON.createParser(text).enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION.mappedFeature());

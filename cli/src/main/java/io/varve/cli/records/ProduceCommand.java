@@ -165,13 +165,14 @@ public final class ProduceCommand extends ClientCommand {
                 ProducerRecord<byte[], byte[]> record = template.of(bytes(value));
                 return sendOne(producer, encoder == null ? record : encoder.encode(record));
             }
-            RecordSource source = formats.source(
+            try (RecordSource source = formats.source(
                     spec(),
                     encoder == null ? input : input.through(encoder.flushingWhenIdle(input.stream())),
                     schemas,
                     partitions,
-                    notice -> note(input.name() + ": " + notice));
-            new BulkProduce(console(), producer, template, acks, encoder).run(source, input);
+                    notice -> note(input.name() + ": " + notice))) {
+                new BulkProduce(console(), producer, template, acks, encoder).run(source, input);
+            }
             return ExitStatus.OK.code();
         }
     }

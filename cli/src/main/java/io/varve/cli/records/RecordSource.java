@@ -7,10 +7,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Supplies the records to produce. Confined to one thread. */
-interface RecordSource {
+interface RecordSource extends AutoCloseable {
     /** Returns the next record, or null when there are no more. */
     @Nullable
     InputRecord next() throws IOException;
+
+    /** Releases what the source has created, which excludes its input. */
+    @Override
+    default void close() {}
 
     /**
      * A record read from input; the arrays belong to the caller.

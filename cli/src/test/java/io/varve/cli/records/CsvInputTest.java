@@ -180,6 +180,7 @@ class CsvInputTest {
                         new ByteArrayInputStream("zip,n,day,note\n12,12,2026-01-31,\n,,,x".getBytes(UTF_8)), UTF_8),
                 new CsvOptions(),
                 name -> types.getOrDefault(name, Set.of()),
+                new JsonWriter(),
                 notice -> {});
 
         assertThat(Objects.requireNonNull(source.next()).value())

@@ -38,6 +38,22 @@ class ObjectInputTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            id     | {"id":"a","to":{"id":"b"},"all":[{"id":"c"}]}        | a
+            id     | {"id":["a",1]}                                       | ["a",1]
+            id     | {"id":{"id":"a"}}                                    | {"id":"a"}
+            id     | {"id":true,"n":1}                                    | true
+            id     | {"id":1.50e3}                                        | 1.50e3
+            a/b~c  | {"a/b~c":"a","a":{"b~c":"b"}}                        | a
+            /to/id | {"to":{"id":"a"},"id":"b","x":{"to":{"id":"c"}}}     | a
+            /to/1  | {"to":["a","b"]}                                     | b
+            /to/1  | {"to":{"1":"a"}}                                     | a
+            """)
+    void shouldTakeTheKeyOnlyFromTheNamedPlace(String field, String value, String key) throws IOException {
+        assertThat(read(value, "--key-field " + field)).containsExactly(key + " " + value);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             {"ID":1,"n":2}   | line 2 has no key, because 'id' is not among its fields: ID, n (
             {"id":null}      | line 2 has no key, because 'id' is empty (
             {"id":"\\ud800"} | line 2 has no key, because 'id' contains an incomplete character (

@@ -35,9 +35,9 @@ final class ProduceInput {
         InputOptions formats = (InputOptions) mixin(command, "formats");
         formats.check(command);
         List<String> results = new ArrayList<>();
-        try (input) {
-            RecordSource source =
-                    formats.source(command, input, (SchemaOptions) mixin(command, "schemas"), 1, results::add);
+        try (input;
+                RecordSource source =
+                        formats.source(command, input, (SchemaOptions) mixin(command, "schemas"), 1, results::add)) {
             for (var next = source.next(); next != null; next = source.next()) {
                 byte[] key = next.key();
                 results.add((key == null ? "" : new String(key, UTF_8) + " ")
