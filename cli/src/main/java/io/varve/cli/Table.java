@@ -82,7 +82,7 @@ public final class Table {
     }
 
     private static boolean isControl(int c) {
-        return Character.isISOControl(c) || Character.getType(c) == Character.FORMAT;
+        return (c < ' ' || c > '~') && (Character.isISOControl(c) || Character.getType(c) == Character.FORMAT);
     }
 
     private void add(List<String> cells) {

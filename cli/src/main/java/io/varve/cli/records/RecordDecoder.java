@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
 
-import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.Console;
 import io.varve.cli.ExitStatus;
@@ -17,14 +17,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.IdentityHashMap;
-import java.util.Iterator;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Replaces keys and values in the wire format with their JSON, and leaves all others unchanged. Thread-safe. */
@@ -99,14 +95,25 @@ final class RecordDecoder {
     /** The records of one poll. It holds one response at a time, because JSON can be far larger than its record. */
     private final class Batch {
         private final List<byte[]> contents = new ArrayList<>();
-        private final IdentityHashMap<byte[], DecodedValue> decoded = new IdentityHashMap<>();
         private final boolean feedsCommand;
+        /** The results for the contents from the index {@link #first} on. */
+        private List<DecodedValue> decoded = List.of();
+
+        private int first;
+        private int latest;
 
         Batch(Iterable<ConsumerRecord<byte[], byte[]>> records, boolean feedsCommand) {
             this.feedsCommand = feedsCommand;
-            records.forEach(record -> Stream.of(record.key(), record.value())
-                    .filter(content -> content != null && isWireFormat(content))
-                    .forEach(contents::add));
+            for (ConsumerRecord<byte[], byte[]> record : records) {
+                expect(record.key());
+                expect(record.value());
+            }
+        }
+
+        private void expect(byte @Nullable [] content) {
+            if (content != null && isWireFormat(content)) {
+                contents.add(content);
+            }
         }
 
         ReadRecord decode(ReadRecord from) throws IOException {
@@ -132,10 +139,7 @@ final class RecordDecoder {
                 }
                 return content;
             }
-            if (!decoded.containsKey(content)) {
-                fetch(contents.subList(contents.indexOf(content), contents.size()));
-            }
-            DecodedValue result = Objects.requireNonNull(decoded.get(content));
+            DecodedValue result = resultFor(content);
             if (!result.hasError()) {
                 if (isValue) {
                     hasDecoded = true;
@@ -168,7 +172,19 @@ final class RecordDecoder {
             return content;
         }
 
-        private void fetch(List<byte[]> next) {
+        private DecodedValue resultFor(byte[] content) {
+            // Records are printed in their order, so the search seldom takes more than one step.
+            int ahead = contents.subList(latest, contents.size()).indexOf(content);
+            latest = ahead >= 0 ? latest + ahead : contents.indexOf(content);
+            if (latest < first || latest >= first + decoded.size()) {
+                decoded = List.of();
+                decoded = fetch(contents.subList(latest, contents.size()));
+                first = latest;
+            }
+            return decoded.get(latest - first);
+        }
+
+        private List<DecodedValue> fetch(List<byte[]> next) {
             var request = DecodeValuesRequest.newBuilder();
             long bytes = 0;
             for (byte[] content : next.subList(0, Math.min(next.size(), BATCH_VALUES))) {
@@ -176,11 +192,9 @@ final class RecordDecoder {
                 if (bytes > BATCH_BYTES && request.getValuesCount() > 0) {
                     break;
                 }
-                request.addValues(ByteString.copyFrom(content));
+                request.addValues(UnsafeByteOperations.unsafeWrap(content));
             }
-            decoded.clear();
-            Iterator<byte[]> sent = next.iterator();
-            registry.apply(request.build()).getValuesList().forEach(result -> decoded.put(sent.next(), result));
+            return registry.apply(request.build()).getValuesList();
         }
     }
 }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.schema.ValueEncoder;
 import io.varve.client.ProducerRecord;
-import io.varve.client.Serde;
-import io.varve.client.errors.SerializationException;
 import io.varve.proto.v1.EncodedValue;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -31,6 +31,7 @@ final class RecordEncoder {
     private static final int FRAMING_BYTES = 8;
 
     private static final int BATCH_RECORDS = 2_000;
+    private static final ByteString MARK = ByteString.copyFromUtf8("\ufeff");
 
     private final @Nullable Encoding keys;
     private final @Nullable Encoding values;
@@ -41,15 +42,15 @@ final class RecordEncoder {
 
     /** See {@link ValueEncoder#start}. */
     interface Encoding {
-        Supplier<List<EncodedValue>> start(List<String> json);
+        Supplier<List<EncodedValue>> start(List<ByteString> json);
     }
 
     /** The key and the value are null unless they are to be encoded. */
     private record Pending(
             ProducerRecord<byte[], byte[]> record,
             Supplier<String> place,
-            @Nullable String key,
-            @Nullable String value,
+            @Nullable ByteString key,
+            @Nullable ByteString value,
             Consumer<ProducerRecord<byte[], byte[]>> then) {}
 
     private record Batch(
@@ -84,9 +85,9 @@ final class RecordEncoder {
             ProducerRecord<byte[], byte[]> record,
             Supplier<String> place,
             Consumer<ProducerRecord<byte[], byte[]>> then) {
-        String key = keys == null ? null : text(record.key(), place, "the key");
-        String value = values == null ? null : text(record.value(), place, "the value");
-        if (readsLines && value != null && value.isBlank()) {
+        ByteString key = keys == null ? null : text(record.key(), place, "the key");
+        ByteString value = values == null ? null : text(record.value(), place, "the value");
+        if (readsLines && value != null && isBlank(value)) {
             return;
         }
         long bytes = Reading.length(record.key()) + Reading.length(record.value()) + FRAMING_BYTES;
@@ -147,25 +148,36 @@ final class RecordEncoder {
     }
 
     private static Supplier<List<EncodedValue>> start(
-            @Nullable Encoding encoding, List<Pending> records, Function<Pending, @Nullable String> part) {
-        List<String> json = records.stream().map(part).filter(Objects::nonNull).toList();
+            @Nullable Encoding encoding, List<Pending> records, Function<Pending, @Nullable ByteString> part) {
+        List<ByteString> json = encoding == null
+                ? List.of()
+                : records.stream().map(part).filter(Objects::nonNull).toList();
         return encoding == null || json.isEmpty() ? List::of : encoding.start(json);
     }
 
-    private static @Nullable String text(byte @Nullable [] content, Supplier<String> place, String what) {
+    private static @Nullable ByteString text(byte @Nullable [] content, Supplier<String> place, String what) {
         if (content == null) {
             return null;
         }
-        try {
-            String text = Serde.string().deserialize("", content);
-            return text.startsWith("\ufeff") ? text.substring(1) : text;
-        } catch (SerializationException e) {
+        ByteString text = UnsafeByteOperations.unsafeWrap(content);
+        if (!text.isValidUtf8()) {
             throw invalid(place.get() + what + " is not UTF-8", "convert the input to UTF-8, for example with iconv");
         }
+        return !isAsciiFirst(text) && text.startsWith(MARK) ? text.substring(MARK.size()) : text;
     }
 
-    private byte[] bytes(EncodedValue result, String json, Supplier<String> place, String what) {
+    private static boolean isBlank(ByteString text) {
+        return !isAsciiFirst(text) && text.toStringUtf8().isBlank();
+    }
+
+    /** Returns whether the text begins with a visible ASCII character, as nearly all JSON does. */
+    private static boolean isAsciiFirst(ByteString text) {
+        return !text.isEmpty() && text.byteAt(0) > ' ';
+    }
+
+    private byte[] bytes(EncodedValue result, ByteString text, Supplier<String> place, String what) {
         if (result.hasError()) {
+            String json = text.toStringUtf8();
             String hint = readsLines && json.strip().matches("(?s).*[{\\[,]")
                     ? "write each value on one line, for example with jq -c, or add -f %v to send the whole input as one record"
                     : json.strip().matches("(?s)[{\\[\"].*")

@@ -68,7 +68,7 @@ public final class ValueEncoder {
     }
 
     /** Sends the values to the registry. The supplier waits for the response, and returns one result for each value. */
-    public Supplier<List<EncodedValue>> start(List<String> values) {
+    public Supplier<List<EncodedValue>> start(List<ByteString> values) {
         CompletableFuture<EncodeValuesResponse> first = send(values);
         return () -> {
             List<EncodedValue> results = new ArrayList<>();
@@ -82,18 +82,17 @@ public final class ValueEncoder {
         };
     }
 
-    private CompletableFuture<EncodeValuesResponse> send(List<String> values) {
+    private CompletableFuture<EncodeValuesResponse> send(List<ByteString> values) {
         var request = EncodeValuesRequest.newBuilder()
                 .setSubject(name.subject())
                 .setVersion(name.version())
                 .setMessageType(messageType);
-        // A string would be converted twice, for its size and for its content.
-        values.forEach(value -> request.addValuesBytes(ByteString.copyFromUtf8(value)));
+        values.forEach(request::addValuesBytes);
         return calls.messages().call(getEncodeValuesMethod(), request.build());
     }
 
-    private EncodedValue validated(EncodedValue result, String json) {
-        String problem = result.hasError() || validation == null ? "" : validation.problems(json);
+    private EncodedValue validated(EncodedValue result, ByteString json) {
+        String problem = result.hasError() || validation == null ? "" : validation.problems(json.toStringUtf8());
         if (problem.isEmpty()) {
             return result;
         }

@@ -22,7 +22,9 @@ class RecordEncoderTest {
             null,
             values -> {
                 calls.add(values.size());
-                return () -> values.stream().map(RecordEncoderTest::length).toList();
+                return () -> values.stream()
+                        .map(value -> length(value.toStringUtf8()))
+                        .toList();
             },
             true);
 

@@ -77,7 +77,10 @@ final class JsonForms {
             BigDecimal number = value.decimalValue().stripTrailingZeros();
             return number.scale() <= 0 ? JsonNodeFactory.instance.numberNode(number.toBigInteger()) : value;
         }
-        Matcher time = TIME.matcher(value.isTextual() ? value.asText() : "");
+        if (!value.isTextual()) {
+            return value;
+        }
+        Matcher time = TIME.matcher(value.asText());
         if (!time.matches()) {
             return value;
         }

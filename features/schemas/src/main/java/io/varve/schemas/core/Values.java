@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.schemas.core;
 
+import com.google.common.primitives.Ints;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.varve.broker.error.BrokerException;
@@ -49,7 +50,7 @@ public final class Values {
     public static int id(ByteString value) {
         return value.size() < HEADER_BYTES || value.byteAt(0) != 0
                 ? -1
-                : value.substring(1, HEADER_BYTES).asReadOnlyByteBuffer().getInt();
+                : Ints.fromBytes(value.byteAt(1), value.byteAt(2), value.byteAt(3), value.byteAt(4));
     }
 
     /** @param onMiss returns the error for a value with an unknown id */
