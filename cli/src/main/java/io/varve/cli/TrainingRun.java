@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli;
 
+import io.varve.cli.local.LocalNodes;
+import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 
 /**
@@ -27,8 +31,9 @@ public final class TrainingRun {
     private TrainingRun() {}
 
     /** Each argument is a command to run first. */
-    public static void main(String[] args) {
+    public static void main(String[] args) throws IOException {
         VarveCommand.quietenLibraries();
+        LocalNodes.train(Files.createTempDirectory(Path.of(System.getenv("CACHE_DIRECTORY")), "local"));
         List.of(args).forEach(TrainingRun::run);
         COMMANDS.forEach(TrainingRun::run);
         LOAD.forEach(TrainingRun::run);

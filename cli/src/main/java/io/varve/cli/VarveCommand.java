@@ -189,8 +189,11 @@ public final class VarveCommand implements Runnable {
     /** Returns only the command that the first argument names, if possible. Building all parsers would dominate a short command's run time. */
     private static List<Class<?>> subcommandsFor(String[] args) {
         for (Class<?> subcommand : SUBCOMMANDS) {
+            // Reading an annotation loads the commands below it. Those of cert make Java check the signature of Bouncy
+            // Castle's jar.
             if (args.length > 0
                     && subcommand != HelpCommand.class
+                    && subcommand.getSimpleName().equalsIgnoreCase(args[0] + "Command")
                     && subcommand.getAnnotation(Command.class).name().equals(args[0])) {
                 return List.of(subcommand);
             }

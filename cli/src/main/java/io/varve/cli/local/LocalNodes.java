@@ -35,6 +35,13 @@ public final class LocalNodes {
         return alive.isEmpty() ? Optional.empty() : Optional.of(String.join(",", alive));
     }
 
+    /** Creates the state of a cluster in an empty directory and looks for its nodes, so that a start-up cache has the classes for that. */
+    public static void train(Path directory) {
+        new LocalDirectory(directory)
+                .save(LocalState.of(LocalState.newClusterId(), 1, NodeAddresses.DEFAULT_PORT_BASE));
+        bootstrap(directory);
+    }
+
     /** Returns whether there is a local cluster in this directory of which no node runs. */
     public static boolean isStopped(Path directory) {
         List<LocalNode> nodes = new LocalDirectory(directory).nodes();
