@@ -182,6 +182,25 @@ class LauncherMemoryTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "produce orders hello, false",
+        "produce -k one orders -H a=b hello, false",
+        "produce orders, true",
+        "produce -k one orders --from-file lines -z lz4, true",
+        "consume orders returns, true",
+        "consume mails --queue mailers, true",
+        "consume mails --queue mailers --exec send, false",
+        "consume mails --exec=send --queue mailers, false"
+    })
+    void onlyACommandThatHandlesManyRecordsItselfGetsC2AndTheHeapIsTheSame(String arguments, boolean hasC2)
+            throws Exception {
+        Run run = run(arguments);
+
+        assertThat(run.lines().contains("-XX:TieredStopAtLevel=1")).isNotEqualTo(hasC2);
+        assertThat(run.last("-Xmx")).isEqualTo("384m");
+    }
+
     private void assertLimits(String heap, String direct) throws IOException, InterruptedException {
         Run run = run();
         assertThat(List.of(run.last("-Xmx"), run.last("-XX:MaxDirectMemorySize=")))
@@ -190,7 +209,12 @@ class LauncherMemoryTest {
     }
 
     private Run run() throws IOException, InterruptedException {
-        var builder = new ProcessBuilder(LAUNCHER.toString(), "node", "run").redirectErrorStream(true);
+        return run("node run");
+    }
+
+    private Run run(String arguments) throws IOException, InterruptedException {
+        var builder = new ProcessBuilder(LAUNCHER.toString()).redirectErrorStream(true);
+        builder.command().addAll(List.of(arguments.split(" ", -1)));
         Map<String, String> environment = builder.environment();
         environment.clear();
         environment.put("PATH", machine.resolve("bin") + ":" + System.getenv("PATH"));
