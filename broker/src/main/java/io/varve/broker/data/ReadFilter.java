@@ -12,7 +12,6 @@ import io.varve.proto.v1.RecordFilter;
 import io.varve.proto.v1.RecordHeader;
 import io.varve.proto.v1.StoredRecord;
 import java.text.Normalizer;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
@@ -69,14 +68,15 @@ final class ReadFilter {
                             + "; search for a shorter text");
         }
         // An accent may be stored as part of its letter or after it.
-        List<TextSearch> spellings = Stream.of(
+        return Stream.of(
                         text,
                         Normalizer.normalize(text, Normalizer.Form.NFC),
                         Normalizer.normalize(text, Normalizer.Form.NFD))
                 .distinct()
                 .map(spelling -> new TextSearch(spelling, matchCase))
-                .toList();
-        return bytes -> spellings.stream().anyMatch(spelling -> spelling.isIn(bytes.asReadOnlyByteBuffer()));
+                .<Predicate<ByteString>>map(search -> bytes -> search.isIn(bytes.asReadOnlyByteBuffer()))
+                .reduce(Predicate::or)
+                .orElseThrow();
     }
 
     /** The serving node searches decoded text alone, because only it knows the caller, and so the schemas that it may read. */

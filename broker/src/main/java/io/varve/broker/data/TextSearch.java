@@ -46,7 +46,7 @@ final class TextSearch {
 
     private boolean scan(ByteBuffer bytes, boolean unescape) {
         int matched = 0;
-        while (matched < wanted.length && bytes.hasRemaining()) {
+        while (matched < wanted.length && (matched > 0 ? bytes.hasRemaining() : skipToCandidate(bytes))) {
             int next = readUtf8(bytes);
             if (unescape && next == '\\' && bytes.hasRemaining()) {
                 next = readEscape(bytes);
@@ -59,6 +59,21 @@ final class TextSearch {
             }
         }
         return matched == wanted.length;
+    }
+
+    /** Skips the ASCII characters that can begin neither a match nor an escape, and returns whether bytes remain. */
+    private boolean skipToCandidate(ByteBuffer bytes) {
+        int first = wanted[0];
+        int upper = matchCase ? first : Character.toUpperCase(first);
+        int end = bytes.limit();
+        for (int at = bytes.position(); at < end; at++) {
+            byte next = bytes.get(at);
+            if (next < 0 || next == first || next == upper || next == '\\') {
+                bytes.position(at);
+                return true;
+            }
+        }
+        return false;
     }
 
     private int advance(int matched, int next) {

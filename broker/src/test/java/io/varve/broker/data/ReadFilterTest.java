@@ -31,6 +31,8 @@ class ReadFilterTest {
         "STRASSE, straße, true, false",
         "οδός, ΟΔΌΣ, true, false",
         "İstanbul, istanbul, true, false",
+        "5 \u212a, k, true, false",
+        "no \\u0041, a, true, false",
         "日本語, 本, true, true",
         "cafe\u0301, café, true, true",
         "café, cafe\u0301, true, true",
