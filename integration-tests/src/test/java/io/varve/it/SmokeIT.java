@@ -66,7 +66,10 @@ class SmokeIT {
         nodes = ClusterProcesses.format(
                 directory,
                 3,
-                (id, files) -> files.withKafka(Ports.run(1)).withMqtt().withSchemaRegistry());
+                (id, files) -> files.withKafka(Ports.run(1))
+                        .withMqtt()
+                        .withSchemaRegistry()
+                        .with("coordinator.loops", id * id));
         nodes.startAll();
         client = VarveClient.builder()
                 .bootstrap(nodes.bootstrap())

@@ -2,8 +2,8 @@
 package io.varve.broker.coordinator;
 
 import io.varve.broker.error.Refusals;
-import io.varve.coordinator.Coordinator;
 import io.varve.coordinator.CoordinatorLog;
+import io.varve.coordinator.CoordinatorLoops;
 import io.varve.coordinator.CoordinatorObserver;
 import io.varve.coordinator.CoordinatorTopic;
 import io.varve.coordinator.core.TopicsView;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * node leads and which topics exist. {@link InternalTopicCreator} creates the topic. No method blocks. *Thread-safe.*
  */
 public final class InternalTopic {
-    private final Coordinator<?> coordinator;
+    private final CoordinatorLoops<?> coordinator;
     private final CoordinatorTopic topic;
     private final int self;
     private final Supplier<MetadataImage> image;
@@ -42,7 +42,7 @@ public final class InternalTopic {
      * @param logs wraps a partition that this node leads, usually in a {@code PartitionCoordinatorLog}
      */
     public InternalTopic(
-            Coordinator<?> coordinator,
+            CoordinatorLoops<?> coordinator,
             int self,
             Supplier<MetadataImage> image,
             Function<Partition, CoordinatorLog> logs) {
@@ -53,7 +53,7 @@ public final class InternalTopic {
         this.logs = logs;
     }
 
-    /** See {@link Coordinator#observe}. */
+    /** See {@link CoordinatorLoops#observe}. */
     public void observe(CoordinatorObserver observer) {
         coordinator.observe(observer);
     }

@@ -70,7 +70,8 @@ final class CorePort implements QueuePort {
     private CompletableFuture<QueueStateCalls.Opened> openState() {
         TopicImage topic = node.topic(partition);
         GroupConfig config = node.image.get().groupConfig(partition.queue());
-        OffsetQuery start = StartOffsets.query(config, topic.name(), partition.partition(), node.loop.nowMillis());
+        OffsetQuery start = StartOffsets.query(
+                config, topic.name(), partition.partition(), core.loop().nowMillis());
         OpenQueueStateRequest.Builder request = OpenQueueStateRequest.newBuilder()
                 .setKey(StateMessages.key(partition))
                 .setLeaderEpoch(core.leadership().leaderEpoch())
@@ -270,7 +271,7 @@ final class CorePort implements QueuePort {
                 close();
                 open.onRead(start, result);
             } else { // The reader waits for the read budget.
-                node.loop.schedule(READ_WAIT_NANOS, () -> {
+                core.loop().schedule(READ_WAIT_NANOS, () -> {
                     if (!reader.isClosed()) {
                         core.run(this::answerEmpty);
                     }

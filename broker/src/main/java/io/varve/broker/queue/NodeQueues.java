@@ -17,6 +17,7 @@ import io.varve.memory.StateShare;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.ErrorReasons;
+import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.queue.QueueCoordinator;
 import io.varve.queue.core.Grant;
@@ -27,6 +28,8 @@ import io.varve.queue.core.QueuePort;
 import io.varve.queue.leader.LeaderCores;
 import io.varve.queue.leader.LeaderHost;
 import io.varve.queue.leader.OpenCore;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -62,7 +65,34 @@ public final class NodeQueues implements AutoCloseable {
         }
     }
 
-    final Loop loop;
+    /** The cores and the sessions of the queues of one loop. */
+    final class Part {
+        final LeaderCores cores;
+        final Set<QueueSession> sessions = ConcurrentHashMap.newKeySet();
+        private final AtomicBoolean isRecheckPosted = new AtomicBoolean();
+        private MetadataImage checked = image.get(); // confined to the loop
+
+        Part(LeaderCores cores) {
+            this.cores = cores;
+        }
+
+        private void recheck() {
+            if (isRecheckPosted.compareAndSet(false, true)) {
+                cores.loop().post(() -> {
+                    isRecheckPosted.set(false);
+                    MetadataImage before = checked;
+                    checked = image.get();
+                    cores.recheck();
+                    for (QueueSession session : sessions) {
+                        if (before.security() != checked.security() || session.readsDeadLetters) { // Q22, Q25
+                            session.recheckAccess();
+                        }
+                    }
+                });
+            }
+        }
+    }
+
     final QueueStateCalls states;
     final DataPlane data;
     final PartitionLookup lookup;
@@ -72,10 +102,9 @@ public final class NodeQueues implements AutoCloseable {
     final Limits limits;
     final DeadLetterWriter deadLetters;
     final ExecutorService scans = BoundedPool.of("queue-scan", scanThreads(), SCANS_QUEUED_MAX);
-    final LeaderCores cores;
     final PendingBudget budget;
     final StateMemory.Account workers;
-    final Set<QueueSession> sessions = ConcurrentHashMap.newKeySet();
+    final AtomicInteger sessionCount = new AtomicInteger();
     final AtomicInteger unansweredAcks = new AtomicInteger();
     final AtomicLong slicersBytes = new AtomicLong();
     /** Makes a dead-letter topic ready for the records of a partition. The broker sets it before any worker can attach. */
@@ -83,13 +112,13 @@ public final class NodeQueues implements AutoCloseable {
             (partition, topic) -> CompletableFuture.completedFuture(null);
 
     private final Function<QueuePartition, QueueObserver> observers;
-    private final AtomicBoolean isRecheckPosted = new AtomicBoolean();
+    private final QueueCoordinator coordinator;
+    private final List<Part> parts = new ArrayList<>();
     private final SkippedOffsets skipped = new SkippedOffsets(LOG::warn);
-    private MetadataImage checked; // confined to the loop
-    private volatile boolean isIsolated; // volatile: set by the node's session, read by the loop and by listeners
+    private volatile boolean isIsolated; // volatile: set by the node's session, read by the loops and by listeners
 
     /**
-     * @param coordinator provides the queue loop; close it after this
+     * @param coordinator provides the queue loops; close it after this
      * @param observers returns the observer of a new core
      */
     public NodeQueues(
@@ -100,7 +129,7 @@ public final class NodeQueues implements AutoCloseable {
             Supplier<MetadataImage> image,
             Limits limits,
             Function<QueuePartition, QueueObserver> observers) {
-        this.loop = coordinator.loop();
+        this.coordinator = coordinator;
         this.states = states;
         this.data = data;
         this.lookup = lookup;
@@ -109,12 +138,16 @@ public final class NodeQueues implements AutoCloseable {
 
         this.limits = limits;
         this.observers = observers;
-        this.checked = image.get();
         this.deadLetters = new DeadLetterWriter(data, image, coordinator.pool());
         this.budget = new PendingBudget(limits.pendingBytes(), coordinator.pool());
         this.workers = coordinator.pool().open(StateShare.QUEUES, "workers");
-        this.cores = new LeaderCores(loop, new Host(), budget, limits.cores());
-        coordinator.onEndOfTurn(cores::endOfTurn);
+        for (Loop loop : coordinator.loops()) {
+            LeaderCores cores = parts.isEmpty()
+                    ? new LeaderCores(loop, new Host(), budget, limits.cores())
+                    : parts.getFirst().cores.forAnotherLoop(loop);
+            coordinator.onEndOfTurn(parts.size(), cores::endOfTurn);
+            parts.add(new Part(cores));
+        }
     }
 
     private static int scanThreads() {
@@ -123,7 +156,7 @@ public final class NodeQueues implements AutoCloseable {
     }
 
     public QueueLeaderCalls cores() {
-        return new QueueLeaderCalls(loop, cores);
+        return new QueueLeaderCalls(parts.stream().map(part -> part.cores).toList(), queue -> partOf(queue).cores);
     }
 
     public QueueStateCalls states() {
@@ -134,29 +167,17 @@ public final class NodeQueues implements AutoCloseable {
     public void imageChanged() {
         states.imageChanged();
 
-        recheck();
+        parts.forEach(Part::recheck);
     }
 
     /** A node without contact with the controller may have been replaced as a leader, so it closes its cores (Q8). */
     public void onIsolated(boolean isolated) {
         isIsolated = isolated;
-        recheck();
+        parts.forEach(Part::recheck);
     }
 
-    private void recheck() {
-        if (isRecheckPosted.compareAndSet(false, true)) {
-            loop.post(() -> {
-                isRecheckPosted.set(false);
-                MetadataImage before = checked;
-                checked = image.get();
-                cores.recheck();
-                for (QueueSession session : sessions) {
-                    if (before.security() != checked.security() || session.readsDeadLetters) { // Q22, Q25
-                        session.recheckAccess();
-                    }
-                }
-            });
-        }
+    Part partOf(String queue) {
+        return parts.get(coordinator.indexOf(queue));
     }
 
     /** @throws BrokerException if the topic was deleted */
@@ -185,10 +206,10 @@ public final class NodeQueues implements AutoCloseable {
     /** Closes all cores, so that the connections that end afterwards count no failures (Q8). Idempotent. */
     @Override
     public void close() {
-        loop.post(() -> {
-            cores.closeAll(ErrorReasons.error(
-                    ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER,
-                    "node " + data.router().peers().self() + " is shutting down"));
+        Error why = ErrorReasons.error(
+                ErrorReason.ERROR_REASON_NOT_LEADER_OR_FOLLOWER,
+                "node " + data.router().peers().self() + " is shutting down");
+        var unused = cores().closeAll(why).whenComplete((closed, failure) -> {
             scans.shutdown();
             skipped.flush();
         });

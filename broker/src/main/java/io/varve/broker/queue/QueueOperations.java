@@ -45,11 +45,11 @@ public final class QueueOperations {
      */
     public QueueSession session(Caller caller, String queue, QueueSession.Listener listener) {
         authorize(caller, queue);
-        synchronized (node.sessions) {
-            if (node.sessions.size() >= node.limits.sessions()) {
+        synchronized (node.sessionCount) {
+            if (node.sessionCount.get() >= node.limits.sessions()) {
                 throw new BrokerException(
                         ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
-                        "this node has " + node.sessions.size() + " sessions of queue workers, and the limit is "
+                        "this node has " + node.sessionCount.get() + " sessions of queue workers, and the limit is "
                                 + node.limits.sessions(),
                         "stop unused workers, or add nodes");
             }
@@ -61,7 +61,8 @@ public final class QueueOperations {
                         "stop unused workers, or give the node more memory with VARVE_MEMORY");
             }
             QueueSession session = new QueueSession(node, caller, queue, listener);
-            node.sessions.add(session);
+            node.partOf(queue).sessions.add(session);
+            node.sessionCount.incrementAndGet();
             node.workers.add(QueueSession.HEAP_BYTES);
             return session;
         }

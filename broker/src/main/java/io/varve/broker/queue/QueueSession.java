@@ -6,6 +6,7 @@ import io.varve.broker.data.ReadSession;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.queue.admin.QueueRequestChecks;
 import io.varve.broker.security.Caller;
+import io.varve.loop.Loop;
 import io.varve.metadata.image.GroupConfigCatalog;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.ErrorReasons;
@@ -36,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * One worker of one queue on this node. It takes records either as a stream, with {@link #addCredit}, or by polling, with {@link #fetch}. It checks
  * ACLs and the consumer quota (Q22), and charges the read budget until a socket has taken the bytes (Q10).
  *
- * <p><i>Thread-safe</i>; no method blocks, and the calls of one thread apply in order. The listener is called, and futures complete, on the queue loop.
+ * <p><i>Thread-safe</i>; no method blocks, and the calls of one thread apply in order. The listener is called, and futures complete, on the queue's loop.
  */
 public final class QueueSession {
     /** An implementation must hand the work to another thread instead of blocking. */
@@ -62,6 +63,8 @@ public final class QueueSession {
     private static final int SESSIONS_PER_ACK_LIMIT = 4;
 
     private final NodeQueues node;
+    private final NodeQueues.Part part;
+    private final Loop loop;
     private final String queue;
     private final Listener listener;
     private final ReadSession reads;
@@ -82,11 +85,13 @@ public final class QueueSession {
 
     QueueSession(NodeQueues node, Caller caller, String queue, Listener listener) {
         this.node = node;
+        this.part = node.partOf(queue);
+        this.loop = part.cores.loop();
         this.caller = caller;
         this.queue = queue;
         this.listener = listener;
         this.reads = node.data.reads(caller, listener);
-        this.worker = node.cores.session(new Connection());
+        this.worker = part.cores.session(new Connection());
     }
 
     /** Sets the client of the following calls, for protocols whose connections can log in again. */
@@ -94,7 +99,7 @@ public final class QueueSession {
         boolean isOther = !next.who().equals(caller.who());
         caller = next;
         if (isOther) {
-            node.loop.post(this::recheckAccess);
+            loop.post(this::recheckAccess);
         }
     }
 
@@ -113,7 +118,7 @@ public final class QueueSession {
                     "topic " + topic.name() + " is being restored, so its queues deliver nothing until that is done");
         }
         node.leaderEpoch(topic, partition);
-        node.loop.post(() -> {
+        loop.post(() -> {
             worker.attach(key);
             readsDeadLetters |= topic.acceptsDeadLetters();
             if (node.image.get().security() != security) { // The node may have rechecked before this event.
@@ -124,7 +129,7 @@ public final class QueueSession {
 
     /** Takes no more records of a partition until it is attached again, but keeps the locks. */
     public void pause(UUID topicId, int partition) {
-        node.loop.post(() -> worker.pause(new QueuePartition(queue, topicId, partition)));
+        loop.post(() -> worker.pause(new QueuePartition(queue, topicId, partition)));
     }
 
     /**
@@ -134,7 +139,7 @@ public final class QueueSession {
      * @param lockMillis for all later records; 0 for the queue's lock duration
      */
     public void addCredit(int records, int lockMillis) {
-        node.loop.post(() -> worker.addCredit(records, lockMillis));
+        loop.post(() -> worker.addCredit(records, lockMillis));
     }
 
     /**
@@ -149,7 +154,7 @@ public final class QueueSession {
             int maxRecords, int maxBytes, Duration maxWait, boolean finishesBatch, int lockMillis) {
         var request = new WorkerSession.Fetch(maxRecords, maxBytes, maxWait.toMillis(), finishesBatch, lockMillis);
         CompletableFuture<List<AcquiredRecords>> result = new CompletableFuture<>();
-        node.loop.post(() -> worker.fetch(request, fetched -> {
+        loop.post(() -> worker.fetch(request, fetched -> {
             List<AcquiredRecords> records = fetched.stream()
                     .map(one -> toSend(one.partition(), one.grant()))
                     .toList();
@@ -233,11 +238,11 @@ public final class QueueSession {
                 reply.accept(WorkerSession.refuseAll(count, refusal));
             }
         };
-        node.loop.post(() -> {
+        loop.post(() -> {
             List<Consumer<@Nullable Error>> earlier = awaitingState.get(key);
             if (earlier != null) {
                 earlier.add(proceed);
-            } else if (byHolder || node.cores.isOpen(key) || node.image.get().hasGroupConfig(queue)) {
+            } else if (byHolder || part.cores.isOpen(key) || node.image.get().hasGroupConfig(queue)) {
                 proceed.accept(null);
             } else {
                 awaitState(key, proceed);
@@ -253,7 +258,7 @@ public final class QueueSession {
         awaitingState.put(key, waiting);
         var unused = node.states
                 .hasState(key)
-                .whenComplete((hasState, failure) -> node.loop.post(() -> {
+                .whenComplete((hasState, failure) -> loop.post(() -> {
                     awaitingState.remove(key);
                     Error refusal = failure != null ? BrokerException.errorOf(failure) : hasState ? null : noLocks(key);
                     waiting.forEach(next -> next.accept(refusal));
@@ -303,7 +308,7 @@ public final class QueueSession {
         reads.flushed(bytes);
         unflushedBytes.addAndGet(-bytes);
         if (bytes > 0 && waitsForRoom.compareAndSet(true, false)) {
-            node.loop.post(worker::resume);
+            loop.post(worker::resume);
         }
     }
 
@@ -316,9 +321,10 @@ public final class QueueSession {
     public void close(Departure departure) {
         if (isClosed.compareAndSet(false, true)) {
             reads.close();
-            node.sessions.remove(this);
+            part.sessions.remove(this);
+            node.sessionCount.decrementAndGet();
             node.workers.add(-HEAP_BYTES);
-            node.loop.post(() -> worker.close(departure));
+            loop.post(() -> worker.close(departure));
         }
     }
 
@@ -385,7 +391,7 @@ public final class QueueSession {
             int millis = throttleMillis();
             if (millis > 0 && !isQuotaTimerSet) {
                 isQuotaTimerSet = true;
-                node.loop.schedule(Duration.ofMillis(millis).toNanos(), () -> {
+                loop.schedule(Duration.ofMillis(millis).toNanos(), () -> {
                     isQuotaTimerSet = false;
                     worker.resume();
                 });

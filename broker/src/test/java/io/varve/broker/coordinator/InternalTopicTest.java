@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.broker.fixture.TestImage;
 import io.varve.coordinator.Coordinator;
+import io.varve.coordinator.CoordinatorLoops;
 import io.varve.coordinator.CoordinatorTopic;
+import io.varve.coordinator.core.CoordinatorMemory;
 import io.varve.coordinator.core.StateMachine;
 import io.varve.loop.LoopThread;
 import io.varve.proto.ErrorReasons;
@@ -28,13 +30,18 @@ class InternalTopicTest {
             .partition("__locks", 0, NODES, List.of());
 
     @AutoClose
-    private final Coordinator<StateMachine> coordinator = new Coordinator<>(
-            new CoordinatorTopic("__locks", 3, "lock"),
-            (shard, timers) -> unused(),
+    private final CoordinatorLoops<Coordinator<StateMachine>> coordinator = new CoordinatorLoops<>(
             LoopThread.factory(),
-            () -> {},
-            error -> {},
-            (doing, cause) -> {});
+            CoordinatorMemory.unbounded(),
+            (index, loop, memory) -> new Coordinator<>(
+                    new CoordinatorTopic("__locks", 3, "lock"),
+                    (shard, timers) -> unused(),
+                    memory,
+                    loop,
+                    () -> {},
+                    error -> {},
+                    (doing, cause) -> {}),
+            part -> part);
 
     private final InternalTopic topic = new InternalTopic(coordinator, 1, image, partition -> unused());
 

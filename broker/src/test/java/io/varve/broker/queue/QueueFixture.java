@@ -56,7 +56,7 @@ abstract class QueueFixture {
         node.close();
         assertThat(broker.queues.parts.slicersBytes).hasValue(0);
         assertThat(broker.queues.parts.unansweredAcks).hasValue(0);
-        assertThat(broker.queues.parts.sessions).isEmpty();
+        assertThat(broker.queues.parts.sessionCount).hasValue(0);
     }
 
     /** Replaces a queue's configs. It begins at the earliest offset unless they say otherwise. */

@@ -160,7 +160,7 @@ final class ThreadsStep implements NodeStep {
 
     /** Returns a factory of watched loops that read the node's clock. */
     Loop.Factory watchedLoops() {
-        return watch.loops(clock);
+        return watch.loops(clock).withParallelism(config.threads().coordinatorLoops());
     }
 
     NodePush push() {

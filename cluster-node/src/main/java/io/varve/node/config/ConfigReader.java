@@ -101,6 +101,7 @@ public final class ConfigReader {
                 values.take(SettingKeys.IO_THREADS),
                 values.take(SettingKeys.COLD_READ_THREADS),
                 values.take(SettingKeys.PARTITION_LOOPS),
+                values.take(SettingKeys.COORDINATOR_LOOPS),
                 values.take(SettingKeys.NETWORK_THREADS));
         MemoryConfig memory = MemoryKeys.take(values);
         if (memory.maxBatchBytes() > memory.chunkBudgetBytes()) {

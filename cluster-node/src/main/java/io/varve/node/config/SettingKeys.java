@@ -9,6 +9,7 @@ import static io.varve.node.config.SettingKey.millis;
 import static io.varve.node.config.SettingKey.whole;
 
 import io.varve.broker.data.ReplicaSelector;
+import io.varve.coordinator.CoordinatorLoops;
 import io.varve.metadata.access.AccessMode;
 import io.varve.node.config.LoggingConfig.LogLevel;
 import io.varve.node.config.SecurityConfig.ConsoleClients;
@@ -199,6 +200,18 @@ final class SettingKeys {
                     "The number of event loops among which this node's replicas are divided. The loops run on the"
                             + " network threads. Lower it when the node shares its machine.")
             .withDefaultNote("one per core");
+    static final SettingKey<Integer> COORDINATOR_LOOPS = whole(
+                    "coordinator.loops",
+                    Math.clamp(
+                            Math.min(cores() / 2, MemoryPlan.CURRENT.heapBytes() / (96 * MIB)),
+                            1,
+                            CoordinatorLoops.LOOPS_MAX),
+                    1,
+                    CoordinatorLoops.LOOPS_MAX,
+                    "threads",
+                    "The number of threads among which the node divides its consumer groups. Transactions, queues and"
+                            + " MQTT sessions each have as many. Lower it when the node shares its machine.")
+            .withDefaultNote("one per two cores and per 96 MiB of heap, from 1 to 16");
     static final SettingKey<Integer> NETWORK_THREADS = whole(
                     "network.threads",
                     cores(),

@@ -130,6 +130,7 @@ public final class SettingsHelp {
                             of(SettingKeys.IO_THREADS),
                             of(SettingKeys.COLD_READ_THREADS),
                             of(SettingKeys.PARTITION_LOOPS),
+                            of(SettingKeys.COORDINATOR_LOOPS),
                             of(SettingKeys.NETWORK_THREADS))));
 
     /** The fields of one element of {@code listeners}. */

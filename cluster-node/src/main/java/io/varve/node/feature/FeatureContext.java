@@ -10,8 +10,8 @@ import io.varve.broker.data.PartitionWriter;
 import io.varve.broker.peer.LeaderRouter;
 import io.varve.broker.security.AuditLog;
 import io.varve.broker.state.ClusterState;
-import io.varve.coordinator.Coordinator;
 import io.varve.coordinator.CoordinatorLog;
+import io.varve.coordinator.CoordinatorLoops;
 import io.varve.coordinator.CoordinatorTopic;
 import io.varve.loop.Loop;
 import io.varve.loop.LoopClock;
@@ -63,7 +63,7 @@ public interface FeatureContext {
     /** Returns the heap that stored state is charged to. */
     StateMemory memory();
 
-    /** Creates loops on their own threads. If one gets stuck, other nodes take over this node's partitions (P64). */
+    /** Creates loops on their own threads, {@code coordinator.loops} for a coordinator. If one gets stuck, other nodes take over this node's partitions (P64). */
     Loop.Factory loops();
 
     /** Returns the threads for work that must stay off the loops. */
@@ -115,7 +115,7 @@ public interface FeatureContext {
     Partition replica(UUID topicId, int partition);
 
     /** Connects a coordinator to the partitions of its topic. */
-    default InternalTopic topic(Coordinator<?> coordinator) {
+    default InternalTopic topic(CoordinatorLoops<?> coordinator) {
         return new InternalTopic(coordinator, nodeId(), this::image, FeatureContext::log);
     }
 

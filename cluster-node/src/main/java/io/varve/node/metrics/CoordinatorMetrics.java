@@ -7,10 +7,10 @@ import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.varve.coordinator.CoordinatorObserver;
 import io.varve.coordinator.core.ShardCore.Role;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
@@ -19,7 +19,7 @@ public final class CoordinatorMetrics implements CoordinatorObserver {
     private final Timer loadTimes;
     private final Timer queueTimes;
     private final AtomicIntegerArray shards = new AtomicIntegerArray(Role.values().length); // by ordinal
-    private final Map<Integer, Long> loadStartNanos = new HashMap<>(); // confined to the coordinator's loop
+    private final Map<Integer, Long> loadStartNanos = new ConcurrentHashMap<>();
 
     public CoordinatorMetrics(MeterRegistry registry, String feature) {
         Tags tags = Tags.of("feature", feature);

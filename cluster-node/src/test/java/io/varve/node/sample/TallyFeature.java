@@ -10,14 +10,15 @@ import io.varve.broker.coordinator.InternalTopicCreator;
 import io.varve.broker.diagnostics.TopicPurpose;
 import io.varve.broker.security.Caller;
 import io.varve.coordinator.Coordinator;
+import io.varve.coordinator.CoordinatorLoops;
 import io.varve.coordinator.CoordinatorTopic;
+import io.varve.coordinator.core.CoordinatorMemory;
 import io.varve.coordinator.core.Entry;
 import io.varve.coordinator.core.StateMachine;
 import io.varve.coordinator.core.Step;
 import io.varve.coordinator.core.TopicsChange;
 import io.varve.coordinator.core.TopicsView;
 import io.varve.grpc.call.ServiceBinder;
-import io.varve.loop.LoopThread;
 import io.varve.node.config.FeatureSettings;
 import io.varve.node.config.SettingKey;
 import io.varve.node.feature.Feature;
@@ -43,7 +44,7 @@ public final class TallyFeature implements Feature.WithTopic {
 
     private final FeatureContext node;
     private final AtomicLong marks = new AtomicLong();
-    private Coordinator<Tally> coordinator;
+    private CoordinatorLoops<Coordinator<Tally>> coordinator;
     private InternalTopic topic;
     private InternalTopicCreator creator;
     private Broker broker;
@@ -59,13 +60,18 @@ public final class TallyFeature implements Feature.WithTopic {
 
     @Override
     public void start() {
-        coordinator = new Coordinator<>(
-                TOPIC,
-                (shard, timers) -> new Tally(),
-                LoopThread.factory(),
-                () -> {},
-                error -> {},
-                FeatureContext::failed);
+        coordinator = new CoordinatorLoops<>(
+                node.loops(),
+                CoordinatorMemory.unbounded(),
+                (index, loop, memory) -> new Coordinator<>(
+                        TOPIC,
+                        (shard, timers) -> new Tally(),
+                        memory,
+                        loop,
+                        () -> {},
+                        error -> {},
+                        FeatureContext::failed),
+                part -> part);
         topic = node.topic(coordinator);
         creator = node.creator(TOPIC);
         Gauge.builder("tally.marks", marks::get).register(node.metrics().registry());
@@ -115,7 +121,7 @@ public final class TallyFeature implements Feature.WithTopic {
     /** Completes when the mark is committed, and fails while the shard is not loaded. */
     public CompletableFuture<Boolean> mark() {
         Mark mark = new Mark(new byte[] {1}, new byte[] {1});
-        return creator.ready().thenCompose(ready -> coordinator.write(0, tally -> Step.of(List.of(mark), true)));
+        return creator.ready().thenCompose(ready -> coordinator.of(0).write(0, tally -> Step.of(List.of(mark), true)));
     }
 
     @Override

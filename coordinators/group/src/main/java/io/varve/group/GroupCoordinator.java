@@ -2,15 +2,18 @@
 package io.varve.group;
 
 import io.varve.coordinator.Coordinator;
+import io.varve.coordinator.CoordinatorLoops;
 import io.varve.coordinator.core.CoordinatorException;
 import io.varve.coordinator.core.CoordinatorMemory;
 import io.varve.coordinator.core.Done;
 import io.varve.coordinator.core.Reply;
 import io.varve.coordinator.core.Step;
+import io.varve.group.machine.IdleGroups;
 import io.varve.group.machine.KafkaGroups;
 import io.varve.group.machine.KafkaMachines;
 import io.varve.group.machine.KafkaTransactionalOffsets;
 import io.varve.loop.Loop;
+import io.varve.memory.SharedSum;
 import io.varve.memory.StateMemory;
 import io.varve.memory.StateShare;
 import io.varve.proto.ErrorReasons;
@@ -41,7 +44,7 @@ import java.util.function.Supplier;
 
 /**
  * The consumer groups and share groups that this node coordinates: those whose partition of the internal topic it leads. No method blocks. Futures fail with a
- * {@link CoordinatorException} and complete on the coordinator's loop, so their dependents must not block. *Thread-safe.*
+ * {@link CoordinatorException} and complete on the loop of the group's shard, so their dependents must not block. *Thread-safe.*
  */
 public final class GroupCoordinator implements AutoCloseable {
     /** The topic that keeps them. */
@@ -62,14 +65,47 @@ public final class GroupCoordinator implements AutoCloseable {
     }
 
     private final GroupSettings settings;
-    private final KafkaMachines machines;
-    private final Coordinator<KafkaGroups> runtime;
+    private final IdleGroups idle;
+    private final SharedSum heldCommits = new SharedSum();
+    private final CoordinatorLoops<Part> parts;
 
-    // Confined to the loop.
-    private final MemberSessions sessions;
-    private final TransactionalCommits commits;
-    private final StableReads stableReads;
-    private final BoundedWaits<CompletableFuture<Done>> markers;
+    /** What is confined to one loop. */
+    private final class Part {
+        final KafkaMachines machines;
+        final Coordinator<KafkaGroups> runtime;
+        final MemberSessions sessions;
+        final TransactionalCommits commits;
+        final StableReads stableReads;
+        final BoundedWaits<CompletableFuture<Done>> markers;
+
+        Part(Loop.Factory loop, int loops, CoordinatorMemory memory, BiConsumer<String, Throwable> onFailure) {
+            machines = new KafkaMachines(
+                    settings, memory, new IdleGroups.OnLoop(idle, memory, this::post), this::groupChanged);
+            runtime = new Coordinator<>(
+                    GroupSettings.TOPIC, machines::machine, memory, loop, this::endOfTurn, this::onIsolated, onFailure);
+            sessions = new MemberSessions(settings, runtime, loops);
+            commits = new TransactionalCommits(runtime, heldCommits.newPart());
+            stableReads = new StableReads(runtime);
+            markers = new BoundedWaits<>(runtime.loop(), MARKER_TIMEOUT, GroupCoordinator::timeOut);
+        }
+
+        private void post(Runnable event) {
+            runtime.loop().post(event);
+        }
+
+        private void groupChanged(String group) {
+            sessions.groupChanged(group);
+        }
+
+        private void endOfTurn() {
+            sessions.endOfTurn();
+        }
+
+        private void onIsolated(Error error) {
+            sessions.endAll(error);
+            runtime.pauseTimers(); // A member must not expire for heartbeats that this node rejects.
+        }
+    }
 
     /** Creates a coordinator that never refuses state for lack of memory. */
     public GroupCoordinator(GroupSettings settings, Loop.Factory loops, BiConsumer<String, Throwable> onFailure) {
@@ -79,45 +115,28 @@ public final class GroupCoordinator implements AutoCloseable {
     /** @param onFailure receives unexpected exceptions, with a description of the failed activity */
     public GroupCoordinator(
             GroupSettings settings, StateMemory pool, Loop.Factory loops, BiConsumer<String, Throwable> onFailure) {
-        CoordinatorMemory memory = new CoordinatorMemory(pool, StateShare.GROUPS);
         this.settings = settings;
-        this.machines = new KafkaMachines(settings, memory, group -> sessions().groupChanged(group));
-        this.runtime = new Coordinator<>(
-                GroupSettings.TOPIC,
-                machines::machine,
-                memory,
+        this.idle = new IdleGroups(settings);
+        this.parts = new CoordinatorLoops<>(
                 loops,
-                () -> sessions().endOfTurn(),
-                this::onIsolated,
-                onFailure);
-        this.sessions = new MemberSessions(settings, runtime);
-        this.commits = new TransactionalCommits(runtime);
-        this.stableReads = new StableReads(runtime);
-        this.markers = new BoundedWaits<>(runtime.loop(), MARKER_TIMEOUT, GroupCoordinator::timeOut);
-    }
-
-    private void onIsolated(Error error) {
-        sessions.endAll(error);
-        runtime.pauseTimers(); // A member must not expire for heartbeats that this node rejects.
-    }
-
-    private MemberSessions sessions() {
-        return sessions;
+                new CoordinatorMemory(pool, StateShare.GROUPS),
+                (index, loop, memory) -> new Part(loop, loops.parallelism(), memory, onFailure),
+                part -> part.runtime);
     }
 
     /** Returns the runtime, to which the node reports leadership, topics and isolation. */
-    public Coordinator<KafkaGroups> runtime() {
-        return runtime;
+    public CoordinatorLoops<?> runtime() {
+        return parts;
     }
 
     /** Returns how many idle groups this coordinator has deleted for lack of memory. */
     public long evictedGroups() {
-        return machines.evictedGroups();
+        return idle.evictedGroups();
     }
 
     /** Tells the coordinator where the configs of queues are. Until then, no group has any. */
     public void readQueueConfigsFrom(QueueConfigs source) {
-        machines.readQueueConfigsFrom(source);
+        parts.all().forEach(part -> part.machines.readQueueConfigsFrom(source));
     }
 
     // ---- members
@@ -129,17 +148,18 @@ public final class GroupCoordinator implements AutoCloseable {
             Consumer<HeartbeatResponse> onHeartbeat,
             Consumer<Error> onEnd) {
         MemberSession session = new MemberSession(caller, first, onHeartbeat, onEnd);
-        runtime.execute(() -> sessions.open(session, first));
+        Part part = parts.of(session.group);
+        part.runtime.execute(() -> part.sessions.open(session, first));
         return new Session() {
 
             @Override
             public void heartbeat(HeartbeatRequest request) {
-                runtime.execute(() -> sessions.heartbeat(session, request));
+                part.runtime.execute(() -> part.sessions.heartbeat(session, request));
             }
 
             @Override
             public void close() {
-                runtime.execute(() -> sessions.close(session));
+                part.runtime.execute(() -> part.sessions.close(session));
             }
         };
     }
@@ -185,7 +205,9 @@ public final class GroupCoordinator implements AutoCloseable {
     /** Like {@link #write}, for an operation whose records are part of the producer's transaction. It runs once the producer is admitted (T10). */
     public <A> CompletableFuture<A> writeInTransaction(
             String group, TransactionalProducer producer, Function<KafkaGroups, Step<A>> operation) {
-        return runtime.submit(reply -> commits.write(GroupSettings.partitionOf(group), producer, operation, reply));
+        int shard = GroupSettings.partitionOf(group);
+        Part part = parts.of(shard);
+        return part.runtime.submit(reply -> part.commits.write(shard, producer, operation, reply));
     }
 
     /** Like {@link #positions}, but an offset that an open transaction may change has the error UNSTABLE_OFFSET_COMMIT (T22). */
@@ -201,7 +223,8 @@ public final class GroupCoordinator implements AutoCloseable {
     /** Like {@link #read}, for a fetch of offsets that sees open transactions. An unstable result waits up to a second for their markers (T22). */
     public <A> CompletableFuture<A> readStable(
             int shard, BiFunction<KafkaGroups, Long, A> query, Predicate<A> isStable) {
-        return runtime.submit(reply -> stableReads.read(shard, query, isStable, reply));
+        Part part = parts.of(shard);
+        return part.runtime.submit(reply -> part.stableReads.read(shard, query, isStable, reply));
     }
 
     /**
@@ -211,7 +234,7 @@ public final class GroupCoordinator implements AutoCloseable {
     public CompletableFuture<Done> writeMarker(
             int shard, int leaderEpoch, TransactionMarker marker, CoordinatorPosition position) {
         return appendMarker(shard, groups -> {
-            int epoch = runtime.epoch(shard);
+            int epoch = parts.of(shard).runtime.epoch(shard);
             if (leaderEpoch != epoch) {
                 throw new CoordinatorException(
                         leaderEpoch < epoch
@@ -231,21 +254,22 @@ public final class GroupCoordinator implements AutoCloseable {
 
     private CompletableFuture<Done> appendMarker(int shard, Function<KafkaGroups, Step<Done>> operation) {
         CompletableFuture<Done> written = new CompletableFuture<>();
-        runtime.execute(() -> {
-            markers.add(written);
-            runtime.writeNow(
+        Part part = parts.of(shard);
+        part.runtime.execute(() -> {
+            part.markers.add(written);
+            part.runtime.writeNow(
                     shard,
                     operation,
                     Reply.of(
                             done -> {
-                                markers.remove(written);
+                                part.markers.remove(written);
                                 written.complete(done);
                             },
                             error -> {
-                                markers.remove(written);
+                                part.markers.remove(written);
                                 written.completeExceptionally(new CoordinatorException(error));
                             }));
-            stableReads.markerApplied(shard);
+            part.stableReads.markerApplied(shard);
         });
         return written;
     }
@@ -290,17 +314,18 @@ public final class GroupCoordinator implements AutoCloseable {
 
     /** Any change of a group; answered when it is stored. */
     public <A> CompletableFuture<A> write(String group, Function<KafkaGroups, Step<A>> operation) {
-        return runtime.write(GroupSettings.partitionOf(group), operation);
+        int shard = GroupSettings.partitionOf(group);
+        return parts.of(shard).runtime.write(shard, operation);
     }
 
     /** Looks at the groups of one partition of the internal topic, as of the offset that the operation gets. */
     public <A> CompletableFuture<A> read(int partition, BiFunction<KafkaGroups, Long, A> operation) {
-        return runtime.read(partition, operation);
+        return parts.of(partition).runtime.read(partition, operation);
     }
 
     @Override
     public void close() {
-        runtime.close();
+        parts.close();
     }
 
     public GroupSettings settings() {

@@ -31,6 +31,7 @@ final class MemberSessions {
 
     private final GroupSettings settings;
     private final Coordinator<KafkaGroups> coordinator;
+    private final int goneMax;
     private final Map<String, Map<String, MemberSession>> sessions = new HashMap<>();
     /** The member ids of the static members whose streams broke most recently. */
     private final Map<Instance, String> gone = new LinkedHashMap<>() {
@@ -38,14 +39,15 @@ final class MemberSessions {
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<Instance, String> eldest) {
-            return size() > GONE_MAX;
+            return size() > goneMax;
         }
     };
 
     private final Set<MemberSession> toTell = new LinkedHashSet<>();
     private final Set<String> changedGroups = new HashSet<>();
 
-    MemberSessions(GroupSettings settings, Coordinator<KafkaGroups> coordinator) {
+    MemberSessions(GroupSettings settings, Coordinator<KafkaGroups> coordinator, int loops) {
+        this.goneMax = GONE_MAX / loops;
         this.settings = settings;
         this.coordinator = coordinator;
     }

@@ -7,6 +7,7 @@ import io.varve.coordinator.core.Reply;
 import io.varve.coordinator.core.Step;
 import io.varve.group.machine.KafkaGroups;
 import io.varve.group.machine.OffsetProducers;
+import io.varve.memory.SharedSum;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
@@ -34,25 +35,26 @@ final class TransactionalCommits {
 
     private final Coordinator<KafkaGroups> runtime;
     private final Map<Key, Deque<Commit<?>>> held = new HashMap<>(); // The first of each queue has asked.
-    private int heldCount;
+    private final SharedSum heldCount;
 
-    TransactionalCommits(Coordinator<KafkaGroups> runtime) {
+    TransactionalCommits(Coordinator<KafkaGroups> runtime, SharedSum heldCount) {
         this.runtime = runtime;
+        this.heldCount = heldCount;
     }
 
     <A> void write(
             int shard, TransactionalProducer producer, Function<KafkaGroups, Step<A>> operation, Reply<A> reply) {
-        if (heldCount >= HELD_MAX) {
+        if (heldCount.total() >= HELD_MAX) {
             reply.failed(unavailable(
                     shard,
-                    heldCount + " offset commits are waiting for transaction coordinators, and the limit is "
+                    heldCount.total() + " offset commits are waiting for transaction coordinators, and the limit is "
                             + HELD_MAX));
             return;
         }
         Key key = new Key(shard, producer.id());
         Deque<Commit<?>> queue = held.computeIfAbsent(key, absent -> new ArrayDeque<>(2));
         queue.addLast(new Commit<>(key, producer, operation, reply));
-        heldCount++;
+        heldCount.add(1);
         if (queue.size() == 1) {
             advance(key);
         }
@@ -66,7 +68,7 @@ final class TransactionalCommits {
                 return;
             }
             queue.removeFirst();
-            heldCount--;
+            heldCount.add(-1);
         }
         held.remove(key);
     }

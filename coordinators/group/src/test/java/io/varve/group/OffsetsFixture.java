@@ -3,7 +3,8 @@ package io.varve.group;
 
 import static org.assertj.core.api.Assertions.fail;
 
-import io.varve.coordinator.ManualLoop;
+import io.varve.coordinator.CoordinatorLoops;
+import io.varve.coordinator.ManualLoops;
 import io.varve.coordinator.MemoryCoordinatorLog;
 import io.varve.coordinator.core.CoordinatorException;
 import io.varve.coordinator.core.Done;
@@ -26,13 +27,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.BeforeEach;
 
-/** A group coordinator on one thread, with one shard. The test plays the transaction coordinator. */
+/** A group coordinator whose loops all run on the test's thread, with one shard. The test plays the transaction coordinator. */
 abstract class OffsetsFixture {
     static final String GROUP = "billing";
     static final int SHARD = GroupSettings.partitionOf(GROUP);
     static final long PRODUCER = 7;
 
-    final ManualLoop loop = new ManualLoop();
+    final ManualLoops loop = new ManualLoops(CoordinatorLoops.LOOPS_MAX);
     final MemoryCoordinatorLog log = new MemoryCoordinatorLog(4096);
     final GroupCoordinator groups = new GroupCoordinator(settings(), loop, (doing, cause) -> {
         throw new AssertionError(doing, cause);

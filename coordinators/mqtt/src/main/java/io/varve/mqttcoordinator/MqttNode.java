@@ -3,69 +3,62 @@ package io.varve.mqttcoordinator;
 
 import com.google.common.collect.Interner;
 import com.google.common.collect.Interners;
-import io.varve.coordinator.Coordinator;
-import io.varve.coordinator.CoordinatorTopic;
-import io.varve.coordinator.core.Done;
-import io.varve.coordinator.core.Entry;
-import io.varve.coordinator.core.Reply;
-import io.varve.coordinator.core.Step;
+import io.varve.coordinator.CoordinatorLoops;
+import io.varve.coordinator.core.CoordinatorMemory;
 import io.varve.loop.Loop;
+import io.varve.memory.SharedSum;
 import io.varve.memory.StateMemory;
+import io.varve.memory.StateShare;
 import io.varve.mqttcoordinator.device.DeviceGateway;
 import io.varve.mqttcoordinator.dispatch.DataLogs;
-import io.varve.mqttcoordinator.dispatch.Dispatcher;
+import io.varve.mqttcoordinator.dispatch.FilterLock;
+import io.varve.mqttcoordinator.dispatch.ShardFilters;
 import io.varve.mqttcoordinator.link.Cores;
 import io.varve.mqttcoordinator.link.LargeMessages;
 import io.varve.mqttcoordinator.link.MqttLimits;
-import io.varve.mqttcoordinator.link.MqttMemory;
 import io.varve.mqttcoordinator.link.MqttNetwork;
 import io.varve.mqttcoordinator.link.MqttObserver;
 import io.varve.mqttcoordinator.link.MqttStatus;
 import io.varve.mqttcoordinator.link.MqttView;
 import io.varve.mqttcoordinator.link.PeerProcess;
-import io.varve.mqttcoordinator.link.Peers;
-import io.varve.mqttcoordinator.link.Responder;
 import io.varve.mqttcoordinator.relay.Relay;
-import io.varve.mqttcoordinator.session.PayloadCache;
-import io.varve.mqttcoordinator.session.Shard;
-import io.varve.mqttcoordinator.session.ShardHost;
+import io.varve.mqttcoordinator.route.DataPartition;
+import io.varve.mqttcoordinator.session.NodeQuantity;
 import io.varve.proto.internal.v1.LinkMessage;
 import io.varve.proto.internal.v1.LinkRequest;
 import io.varve.proto.internal.v1.LinkResponse;
 import io.varve.proto.internal.v1.MqttFrame;
-import io.varve.proto.internal.v1.RelayBatch;
-import io.varve.proto.internal.v1.ShardBatch;
 import io.varve.proto.v1.MqttMessage;
-import java.util.Collection;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 
 /**
- * Runs the relay, the dispatcher and the shards of one node on one loop. It checks no ACLs and no quotas. No method blocks, except {@link #close}.
- * <i>Thread-safe.</i>
+ * Runs the relays, the dispatchers and the shards of one node on its {@link MqttLoop loops}, and takes each message to the loop of its shard or data
+ * partition. It checks no ACLs and no quotas. No method blocks, except {@link #close}. <i>Thread-safe.</i>
  */
 public final class MqttNode implements AutoCloseable {
     public static final String STATE_TOPIC = "__mqtt_state";
 
-    private static final long TICK_NANOS = 100_000_000;
-
     /** The node's I/O. */
     public record Ports(MqttNetwork network, DataLogs logs, MqttObserver observer) {}
 
-    private final Map<Integer, Shard> shards = new TreeMap<>();
-    private final Coordinator<Shard> runtime;
-    private final Cores cores;
-    private final Relay relay;
-    private final Dispatcher dispatcher;
-    private final PayloadCache payloads;
+    private final CoordinatorLoops<MqttLoop> parts;
+    private final AtomicLong connections = new AtomicLong();
 
     /** M11: a node holds a large message once, however many shards send it. The buffers count messages by their identity. */
     private final Interner<MqttMessage> largeMessages = Interners.newWeakInterner();
 
-    private boolean ticking;
+    private volatile MqttView view = MqttView.EMPTY; // volatile: read by the threads that open connections
 
     /**
      * @param incarnation a random number that identifies this process
@@ -80,22 +73,7 @@ public final class MqttNode implements AutoCloseable {
             Ports ports,
             Loop.Factory loops,
             BiConsumer<String, Throwable> onFailure) {
-        MqttMemory memory = new MqttMemory(pool, limits);
-        payloads = new PayloadCache(memory);
-        Host host = new Host(ports.logs());
-        // The shard count is that of the topic, which MqttView has. The runtime does not use this one.
-        runtime = new Coordinator<>(
-                new CoordinatorTopic(STATE_TOPIC, 1, "mqtt"),
-                (shard, timers) -> new Shard(shard, host),
-                memory.shards(),
-                (name, endOfTurn, unused) -> loops.open(name, endOfTurn, cause -> {
-                    onFailure.accept("an event of the MQTT loop", cause);
-                    List.copyOf(shards.values()).forEach(shard -> reload(shard, String.valueOf(cause)));
-                }),
-                this::endTurn,
-                isolation -> {},
-                onFailure);
-        Peers peers = new Peers(nodeId, incarnation, new MqttNetwork() {
+        MqttNetwork network = new MqttNetwork() {
             @Override
             public void send(int to, MqttFrame frame) {
                 if (to == nodeId) {
@@ -109,177 +87,154 @@ public final class MqttNode implements AutoCloseable {
             public boolean isCongested(int to) {
                 return ports.network().isCongested(to);
             }
-        });
-        cores = new Cores(runtime.loop(), peers, limits, memory, ports.observer());
-        relay = new Relay(cores);
-        dispatcher = new Dispatcher(cores, ports.logs());
+        };
+        var node = new MqttLoop.Node(
+                new PeerProcess(nodeId, incarnation),
+                loops.parallelism(),
+                limits,
+                pool,
+                new Ports(network, ports.logs(), ports.observer()),
+                new ShardFilters(nodeId, pool, new ReadWriteFilterLock()),
+                Stream.generate(SharedSum::new)
+                        .limit(NodeQuantity.values().length)
+                        .toList());
+        parts = new CoordinatorLoops<>(
+                loops,
+                new CoordinatorMemory(pool, StateShare.MQTT),
+                (index, loop, memory) -> new MqttLoop(node, index, loop, memory, onFailure),
+                part -> part.runtime);
     }
 
     /** Returns the runtime, which the node tells about the leadership of shards and about isolation. */
-    public Coordinator<?> runtime() {
-        return runtime;
+    public CoordinatorLoops<?> runtime() {
+        return parts;
     }
 
     public DeviceGateway gateway() {
-        return relay;
+        return (connect, device) -> {
+            MqttView known = view;
+            int shard = known.shards().isEmpty() ? Relay.NO_SHARD : known.shardOf(connect.getClientId());
+            return parts.of(shard).relay.open(shard, connections.incrementAndGet(), connect, device);
+        };
     }
 
-    /** Reports a newer metadata image. The node must report an image before the leaderships that it begins. */
-    public void viewChanged(MqttView view) {
-        runtime.execute(() -> {
-            MqttView before = cores.view();
-            cores.setView(view);
-            dispatcher.viewChanged(before);
-            shards.values().forEach(Shard::viewChanged);
-            if (!ticking && !view.shards().isEmpty()) { // A cluster without MQTT pays for no timer.
-                ticking = true;
-                tick();
-            }
-        });
+    /** Reports a newer metadata image, from one thread at a time. The node must report an image before the leaderships that it begins. */
+    public void viewChanged(MqttView next) {
+        parts.all().forEach(part -> part.runtime.execute(() -> part.viewChanged(next)));
+        view = next; // A connection that is opened by this view finds it on its loop.
     }
 
     /** Handles a frame from another node. */
     public void receive(MqttFrame frame) {
-        PeerProcess origin = new PeerProcess(frame.getNodeId(), frame.getIncarnation());
-        MqttFrame shared = LargeMessages.replace(frame, largeMessages::intern);
-        runtime.execute(() -> shared.getMessagesList().forEach(message -> receive(origin, message)));
+        receive(frame, () -> {});
     }
 
-    /** Sends one request to a shard, wherever it is led. The future completes on the loop; a failure is a response whose status is not OK. */
-    public CompletableFuture<LinkResponse> ask(int shard, LinkRequest.Builder request) {
-        return runtime.submit(reply -> {
-            if (ticking) {
-                cores.calls().call(view -> view.leader(shard), request.setShard(shard), reply::answered);
+    /** @param handled runs once, on any thread, when the loops have handled all messages */
+    public void receive(MqttFrame frame, Runnable handled) {
+        PeerProcess origin = new PeerProcess(frame.getNodeId(), frame.getIncarnation());
+        Map<MqttLoop, List<Runnable>> byLoop = new LinkedHashMap<>();
+        for (LinkMessage message :
+                LargeMessages.replace(frame, largeMessages::intern).getMessagesList()) {
+            if (message.hasFilters()) {
+                // M7: the loops share the filters. The first to come to a change applies it, so it precedes each loop's
+                // later reads.
+                Once once = new Once();
+                parts.all()
+                        .forEach(part -> byLoop.computeIfAbsent(part, _ -> new ArrayList<>())
+                                .add(() -> once.run(() -> part.receive(origin, message))));
             } else {
-                reply.answered(LinkResponse.newBuilder()
-                        .setWhy("the topic " + STATE_TOPIC + " does not exist yet")
-                        .build());
+                MqttLoop part = receiver(message);
+                byLoop.computeIfAbsent(part, _ -> new ArrayList<>()).add(() -> part.receive(origin, message));
             }
-        });
+        }
+        AtomicInteger unhandled = new AtomicInteger(byLoop.size() + 1);
+        Runnable done = () -> {
+            if (unhandled.decrementAndGet() == 0) {
+                handled.run();
+            }
+        };
+        byLoop.forEach((part, messages) -> part.runtime.execute(() -> {
+            try {
+                messages.forEach(Runnable::run);
+            } finally {
+                done.run();
+            }
+        }));
+        done.run();
+    }
+
+    private MqttLoop receiver(LinkMessage message) {
+        LinkRequest request = message.getRequest();
+        if (message.hasResponse()) { // It may be for an earlier process, which had more loops.
+            return parts.all()
+                    .get(Cores.loopOf(message.getResponse().getId())
+                            % parts.all().size());
+        } else if (request.hasAppend() || request.hasRead()) { // M5: all requests for a partition meet on one loop.
+            DataPartition data = DataPartition.of(
+                    request.hasAppend()
+                            ? request.getAppend().getPosition()
+                            : request.getRead().getPosition());
+            return parts.of(data.topicId().hashCode() + data.partition());
+        } else if (message.hasRelay()) {
+            return parts.of(message.getRelay().getShard());
+        }
+        return parts.of(message.hasShard() ? message.getShard().getShard() : request.getShard());
+    }
+
+    /** Sends one request to a shard, wherever it is led. The future completes on a loop; a failure is a response whose status is not OK. */
+    public CompletableFuture<LinkResponse> ask(int shard, LinkRequest.Builder request) {
+        MqttLoop part = parts.of(shard);
+        return part.runtime.submit(reply -> part.ask(shard, request, reply::answered));
     }
 
     /** Completes with the gauges of the shards that this node has loaded. */
     public CompletableFuture<List<MqttStatus>> status() {
-        return runtime.submit(reply ->
-                reply.answered(shards.values().stream().map(Shard::status).toList()));
+        CompletableFuture<Stream<MqttStatus>> all = CompletableFuture.completedFuture(Stream.empty());
+        for (MqttLoop part : parts.all()) {
+            all = all.thenCombine(
+                    part.runtime.<Stream<MqttStatus>>submit(reply -> reply.answered(part.status().stream())),
+                    Stream::concat);
+        }
+        return all.thenApply(Stream::toList);
     }
 
     @Override
     public void close() {
-        runtime.close();
+        parts.close();
     }
 
-    private void receive(PeerProcess origin, LinkMessage message) {
-        switch (message.getBodyCase()) {
-            case RELAY -> {
-                RelayBatch batch = message.getRelay();
-                Shard shard = shards.get(batch.getShard());
-                if (shard == null || !shard.receive(origin, batch)) {
-                    ShardBatch.Builder reset = ShardBatch.newBuilder()
-                            .setShard(batch.getShard())
-                            .setIncarnation(origin.incarnation())
-                            .setChannel(batch.getChannel())
-                            .setReset(true);
-                    cores.peers().send(origin.nodeId(), LinkMessage.newBuilder().setShard(reset));
-                }
+    /** Runs the first task that it is given. Later callers wait until that has ended. */
+    private static final class Once {
+        private boolean hasRun; // guarded by this
+
+        synchronized void run(Runnable task) {
+            if (!hasRun) {
+                hasRun = true;
+                task.run();
             }
-            case SHARD -> relay.receive(message.getShard());
-            case REQUEST ->
-                handle(
-                        message.getRequest(),
-                        new Responder(
-                                cores.peers(), origin, message.getRequest().getId()));
-            case RESPONSE -> cores.calls().answered(message.getResponse());
-            case FILTERS -> dispatcher.changeFilters(origin, message.getFilters());
-            case BODY_NOT_SET -> {}
         }
     }
 
-    private void handle(LinkRequest request, Responder responder) {
-        Shard shard = shards.get(request.getShard());
-        if (request.hasAppend()) {
-            dispatcher.append(request.getShard(), request.getAppend(), responder);
-        } else if (request.hasRead()) {
-            dispatcher.read(request.getShard(), request.getRead(), responder);
-        } else if (shard != null) {
-            shard.handle(request, responder);
-        } else {
-            responder.retry("the shard is not loaded on this node");
-        }
-    }
+    private static final class ReadWriteFilterLock implements FilterLock {
+        private final ReadWriteLock lock = new ReentrantReadWriteLock();
 
-    /** Drops a state that can no longer be trusted. The connections stay, and attach themselves to the reloaded shard (M12). */
-    private void reload(Shard shard, String why) {
-        shard.end();
-        runtime.reload(shard.number(), why);
-    }
-
-    private void tick() {
-        runtime.loop().schedule(TICK_NANOS, this::tick);
-        cores.calls().tick();
-        relay.tick();
-        dispatcher.tick();
-        payloads.trim();
-        shards.values().forEach(Shard::tick);
-    }
-
-    private void endTurn() {
-        cores.memory().refresh();
-        List.copyOf(shards.values()).forEach(Shard::endTurn);
-        relay.endTurn();
-        cores.peers().flush();
-    }
-
-    private final class Host implements ShardHost {
-        private final DataLogs logs;
-
-        Host(DataLogs logs) {
-            this.logs = logs;
+        @Override
+        public void reading(Runnable task) {
+            holding(lock.readLock(), task);
         }
 
         @Override
-        public Cores cores() {
-            return cores;
+        public void writing(Runnable task) {
+            holding(lock.writeLock(), task);
         }
 
-        @Override
-        public DataLogs logs() {
-            return logs;
-        }
-
-        @Override
-        public PayloadCache payloads() {
-            return payloads;
-        }
-
-        @Override
-        public Collection<Shard> shards() {
-            return shards.values();
-        }
-
-        @Override
-        public int begun(Shard shard) {
-            shards.put(shard.number(), shard);
-            return runtime.epoch(shard.number());
-        }
-
-        @Override
-        public void ended(Shard shard) {
-            shards.remove(shard.number(), shard);
-        }
-
-        @Override
-        public void write(Shard shard, List<Entry> entries, Runnable committed) {
-            if (shards.get(shard.number()) != shard) {
-                return;
+        private static void holding(Lock lock, Runnable task) {
+            lock.lock();
+            try {
+                task.run();
+            } finally {
+                lock.unlock();
             }
-            Reply<Done> reply = Reply.of(done -> committed.run(), error -> {
-                if (shards.get(shard.number()) == shard) { // Nothing may be written behind a failed write (M6).
-                    reload(shard, error.getMessage());
-                }
-            });
-            runtime.writeNow(
-                    shard.number(), machine -> new Step<>(entries, Done.DONE, false, true, Step.Ending.NONE), reply);
         }
     }
 }

@@ -94,6 +94,16 @@ class DropsTest {
     }
 
     @Test
+    void shouldCountTheSessionsOfAllLoopsTowardsTheNodesLimit() {
+        String inNextShard = TestCluster.keyOf("third", 1, TestCluster.NODES);
+        cluster.moveLeaders(0);
+        cluster.run(2000);
+
+        assertThat(new TestDevice(cluster, inNextShard).connectTo(2).closeReason)
+                .isEqualTo(ReasonCodes.QUOTA_EXCEEDED);
+    }
+
+    @Test
     void shouldRefuseANewSubscriptionAtTheLimitButReplaceAnOldOne() {
         subscriber.subscribe("second", 1);
 

@@ -119,9 +119,7 @@ class RecoveryTest {
         device.withWill("will", 0).connectTo(1).subscribe("a", 2);
         List<Throwable> reported = new ArrayList<>();
         cluster.onFailure = (doing, cause) -> reported.add(cause);
-        cluster.nodes[2]
-                .runtime()
-                .execute(() -> cluster.exceptionHandlers.get(2).accept(new IllegalStateException("a bug")));
+        cluster.throwOnLoopOfShard(2, new IllegalStateException("a bug"));
         assertThat(cluster.sum(MqttStatus::subscriptions)).isZero();
 
         publisher.publish(message("a", "after", 2));

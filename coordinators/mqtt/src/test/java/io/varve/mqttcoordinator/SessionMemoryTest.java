@@ -3,6 +3,7 @@ package io.varve.mqttcoordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.coordinator.core.CoordinatorMemory;
 import io.varve.memory.StateMemory;
 import io.varve.memory.StateShare;
 import io.varve.mqttcoordinator.device.ReasonCodes;
@@ -82,7 +83,7 @@ class SessionMemoryTest {
 
     @Test
     void shouldShrinkTheCachesAsTheNodesMemoryFills() {
-        MqttMemory memory = new MqttMemory(cluster.pools[0], MqttLimits.DEFAULT);
+        MqttMemory memory = new MqttMemory(cluster.pools[0], MqttLimits.DEFAULT, CoordinatorMemory.unbounded(), 1);
         assertThat(memory.cacheBytes()).isEqualTo(MqttLimits.DEFAULT.cacheBytes());
         fill();
         memory.refresh();

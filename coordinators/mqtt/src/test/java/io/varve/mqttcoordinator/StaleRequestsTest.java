@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.varve.coordinator.ManualLoop;
+import io.varve.coordinator.core.CoordinatorMemory;
 import io.varve.memory.StateMemory;
 import io.varve.mqttcoordinator.dispatch.Dispatcher;
+import io.varve.mqttcoordinator.dispatch.FilterLock;
+import io.varve.mqttcoordinator.dispatch.ShardFilters;
 import io.varve.mqttcoordinator.link.Cores;
 import io.varve.mqttcoordinator.link.MqttLimits;
 import io.varve.mqttcoordinator.link.MqttMemory;
@@ -19,6 +22,7 @@ import io.varve.mqttcoordinator.link.Responder;
 import io.varve.mqttcoordinator.link.TopicOrigins;
 import io.varve.mqttcoordinator.route.DataPartition;
 import io.varve.proto.internal.v1.AppendMessages;
+import io.varve.proto.internal.v1.FilterChange;
 import io.varve.proto.internal.v1.LinkResponse.Status;
 import io.varve.proto.internal.v1.ReadMessages;
 import io.varve.record.BatchBuilder;
@@ -45,11 +49,27 @@ class StaleRequestsTest {
                     .forEach(one -> answers.add(one.getResponse().getStatus())));
     private final Cores cores = new Cores(
             loop,
+            0,
             peers,
             MqttLimits.DEFAULT,
-            new MqttMemory(StateMemory.unbounded(), MqttLimits.DEFAULT),
+            new MqttMemory(StateMemory.unbounded(), MqttLimits.DEFAULT, CoordinatorMemory.unbounded(), 1),
             MqttObserver.NONE);
-    private final Dispatcher dispatcher = new Dispatcher(cores, cluster.logsOf(0));
+    private final ShardFilters filters = new ShardFilters(0, StateMemory.unbounded(), new FilterLock() {
+        @Override
+        public void reading(Runnable task) {
+            task.run();
+            afterReading.run();
+        }
+
+        @Override
+        public void writing(Runnable task) {
+            task.run();
+        }
+    });
+    private final Dispatcher dispatcher = new Dispatcher(cores, cluster.logsOf(0), filters);
+
+    /** What another loop does as soon as the filters are unlocked. */
+    private Runnable afterReading = () -> {};
 
     StaleRequestsTest() {
         cores.setView(new MqttView(
@@ -102,6 +122,40 @@ class StaleRequestsTest {
         peers.flush();
 
         assertThat(answers).containsExactly(expected);
+    }
+
+    @Test
+    void shouldNotPassOverRecordsWhoseFiltersAnotherLoopHasJustReplaced() {
+        append(1, 5, 1);
+        answers.clear();
+        register(7, "#");
+        dispatcher.read(0, feed(7), responder(2));
+        cluster.run(100);
+        afterReading = () -> register(6, "other");
+        loop.runUntilIdle();
+        peers.flush();
+
+        assertThat(answers).as("M7").containsExactly(Status.STATUS_UNREGISTERED);
+    }
+
+    private void register(long id, String filter) {
+        dispatcher.changeFilters(
+                new PeerProcess(1, 1),
+                FilterChange.newBuilder()
+                        .setRegistration(id)
+                        .setSequence(1)
+                        .addAdded(filter)
+                        .build());
+    }
+
+    private static ReadMessages feed(long registration) {
+        return ReadMessages.newBuilder()
+                .setKind(ReadMessages.Kind.KIND_FEED)
+                .setPosition(PARTITION.at(0))
+                .setLeaderEpoch(1)
+                .setRegistration(registration)
+                .setRegistrationSequence(1)
+                .build();
     }
 
     private void append(int id, int shardEpoch, int leaderEpoch) {

@@ -5,7 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
-import io.varve.coordinator.ManualLoop;
+import io.varve.coordinator.CoordinatorLoops;
+import io.varve.coordinator.ManualLoops;
+import io.varve.loop.Loop;
 import io.varve.memory.StateMemory;
 import io.varve.mqttcoordinator.dispatch.DataLogs;
 import io.varve.mqttcoordinator.dispatch.Page;
@@ -42,7 +44,7 @@ import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** The cores of three nodes in virtual time, with three shards and the route {@code #} to a topic of two partitions. */
+/** The cores of three nodes in virtual time, with three shards and the route {@code #} to a topic of two partitions. Each shard has its own loop. */
 final class TestCluster {
     static final int NODES = 3;
     static final long POOL_BYTES = 1L << 30;
@@ -81,8 +83,8 @@ final class TestCluster {
     /** The topic name and the limit of each message that was refused or not retained. */
     final List<String> reported = new ArrayList<>();
 
-    /** What each node's loop calls when an event has thrown. */
-    final Map<Integer, Consumer<Throwable>> exceptionHandlers = new HashMap<>();
+    /** What the loop of each node's first shard calls when an event has thrown. */
+    private final Map<Integer, Consumer<Throwable>> exceptionHandlers = new HashMap<>();
 
     BiConsumer<String, Throwable> onFailure = (doing, cause) -> {
         throw new AssertionError(doing, cause);
@@ -109,7 +111,7 @@ final class TestCluster {
         }
     };
 
-    private final ManualLoop[] loops = new ManualLoop[NODES];
+    private final ManualLoops[] loops = new ManualLoops[NODES];
     private final Deque<Runnable> nextStep = new ArrayDeque<>();
     private Routes routes = ROUTES;
 
@@ -135,7 +137,7 @@ final class TestCluster {
     }
 
     private void start(int node) {
-        loops[node] = new ManualLoop();
+        loops[node] = new ManualLoops(CoordinatorLoops.LOOPS_MAX);
         loops[node].advance(nowMillis);
         MqttNetwork network = new MqttNetwork() {
             @Override
@@ -155,6 +157,12 @@ final class TestCluster {
                 }
             }
         };
+        Loop.Factory factory = (name, endOfTurn, handler) -> {
+            if (name.equals("mqtt-loop-" + (node + 1))) {
+                exceptionHandlers.put(node, handler);
+            }
+            return loops[node].open(name, endOfTurn, handler);
+        };
         pools[node] = new StateMemory(POOL_BYTES);
         nodes[node] = new MqttNode(
                 node,
@@ -162,24 +170,26 @@ final class TestCluster {
                 limits,
                 pools[node],
                 new MqttNode.Ports(network, new Logs(node), observer),
-                (name, endOfTurn, handler) -> {
-                    exceptionHandlers.put(node, handler);
-                    return loops[node].open(name, endOfTurn, handler);
-                },
+                factory.withParallelism(loops[node].parallelism()),
                 (doing, cause) -> onFailure.accept(doing, cause));
+    }
+
+    /** The shard must be on the node that led it first. */
+    void throwOnLoopOfShard(int shard, Throwable cause) {
+        loops[shard].get(shard).post(() -> exceptionHandlers.get(shard).accept(cause));
     }
 
     void advanceClock(int node, long millis) {
         loops[node].advance(millis);
     }
 
-    /** See {@link ManualLoop#jumpClock}. */
+    /** See {@link ManualLoops#jumpClock}. */
     void jumpClocks(long millis) {
         Arrays.stream(loops).forEach(loop -> loop.jumpClock(millis));
     }
 
     long wallMillis() {
-        return loops[0].nowMillis();
+        return loops[0].get(0).nowMillis();
     }
 
     /** Returns a client id or a topic name that hashes to this shard or data partition. */

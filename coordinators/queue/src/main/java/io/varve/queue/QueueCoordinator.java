@@ -2,6 +2,7 @@
 package io.varve.queue;
 
 import io.varve.coordinator.Coordinator;
+import io.varve.coordinator.CoordinatorLoops;
 import io.varve.coordinator.core.CoordinatorException;
 import io.varve.coordinator.core.CoordinatorMemory;
 import io.varve.coordinator.core.Done;
@@ -31,13 +32,14 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
- * Stores the delivery state of the queues whose shards this node leads. Its loop is the node's one queue loop, which the cores of the partitions
- * that the node leads share. It checks no ACLs. No method blocks, except {@link #close}. Futures complete on the loop, and fail with a {@link
- * CoordinatorException}. <i>Thread-safe.</i>
+ * Stores the delivery state of the queues whose shards this node leads. A queue's cores, for the partitions that the node leads, run on the loop of
+ * its shard too, wherever that shard is led. It checks no ACLs. No method blocks, except {@link #close}. Futures complete on that loop, and fail with
+ * a {@link CoordinatorException}. <i>Thread-safe.</i>
  */
 public final class QueueCoordinator implements AutoCloseable {
-    private final List<Runnable> endOfTurn = new CopyOnWriteArrayList<>();
-    private final Coordinator<QueueStates> runtime;
+    private record Part(Coordinator<QueueStates> runtime, List<Runnable> endOfTurn) {}
+
+    private final CoordinatorLoops<Part> parts;
     private final StateMemory pool;
 
     /**
@@ -46,36 +48,52 @@ public final class QueueCoordinator implements AutoCloseable {
      */
     public QueueCoordinator(
             QueueStates.Limits limits, StateMemory pool, Loop.Factory loops, BiConsumer<String, Throwable> onFailure) {
-        CoordinatorMemory memory = new CoordinatorMemory(pool, StateShare.QUEUES);
         this.pool = pool;
-        this.runtime = new Coordinator<>(
-                QueueStates.TOPIC,
-                (shard, timers) -> new QueueStates(limits, memory, timers),
-                memory,
+        this.parts = new CoordinatorLoops<>(
                 loops,
-                () -> endOfTurn.forEach(Runnable::run),
-                isolation -> {},
-                onFailure);
+                new CoordinatorMemory(pool, StateShare.QUEUES),
+                (index, loop, memory) -> {
+                    List<Runnable> endOfTurn = new CopyOnWriteArrayList<>();
+                    var runtime = new Coordinator<>(
+                            QueueStates.TOPIC,
+                            (shard, timers) -> new QueueStates(limits, memory, timers),
+                            memory,
+                            loop,
+                            () -> endOfTurn.forEach(Runnable::run),
+                            isolation -> {},
+                            onFailure);
+                    return new Part(runtime, endOfTurn);
+                },
+                Part::runtime);
     }
 
     /** Returns the runtime, which the node tells about leadership, topics and isolation. */
-    public Coordinator<?> runtime() {
-        return runtime;
+    public CoordinatorLoops<?> runtime() {
+        return parts;
     }
 
-    /** Returns the pool, to which the cores on this loop are charged too. */
+    /** Returns the pool, to which the cores on these loops are charged too. */
     public StateMemory pool() {
         return pool;
     }
 
-    /** Returns the queue loop. The coordinator closes it. */
-    public Loop loop() {
-        return runtime.loop();
+    /** Returns the queue loops. The coordinator closes them. */
+    public List<Loop> loops() {
+        return parts.all().stream().map(part -> part.runtime.loop()).toList();
     }
 
-    /** Runs a task on the loop after every turn from now on, behind the tasks that were added before. */
-    public void onEndOfTurn(Runnable task) {
-        endOfTurn.add(task);
+    /** Returns the index of a queue's loop. */
+    public int indexOf(String queue) {
+        return parts.indexOf(QueueStates.TOPIC.shardOf(queue));
+    }
+
+    public Loop loopOf(String queue) {
+        return parts.of(queue).runtime.loop();
+    }
+
+    /** Runs a task on the loop with this index after every turn from now on, behind the tasks that were added before. */
+    public void onEndOfTurn(int index, Runnable task) {
+        parts.all().get(index).endOfTurn.add(task);
     }
 
     /** See {@link QueueStates#open}. */
@@ -117,20 +135,23 @@ public final class QueueCoordinator implements AutoCloseable {
 
     /** See {@link QueueStates#list}. */
     public CompletableFuture<List<QueueTopics>> list(int shard) {
-        return runtime.write(shard, QueueStates::list);
+        return parts.of(shard).runtime.write(shard, QueueStates::list);
     }
 
     /** Returns how far the queues of a shard have come (Q30). The executor parses their pages. */
     public CompletableFuture<List<QueuePositions>> positions(int shard, Executor executor) {
-        return runtime.write(shard, QueueStates::firstPages).thenApplyAsync(StoredPartition::positions, executor);
+        return parts.of(shard)
+                .runtime
+                .write(shard, QueueStates::firstPages)
+                .thenApplyAsync(StoredPartition::positions, executor);
     }
 
     private <A> CompletableFuture<A> run(String queue, Function<QueueStates, Step<A>> operation) {
-        return runtime.write(QueueStates.TOPIC.shardOf(queue), operation);
+        return parts.of(queue).runtime.write(QueueStates.TOPIC.shardOf(queue), operation);
     }
 
     @Override
     public void close() {
-        runtime.close();
+        parts.close();
     }
 }

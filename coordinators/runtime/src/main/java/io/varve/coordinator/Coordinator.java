@@ -29,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a state machine for each shard of an internal topic that this node leads, all on one loop. No method blocks, except {@link #close}. Operations run
- * on the loop. Futures complete there too, so their dependents must not block, and they fail with a {@link CoordinatorException}.
+ * Runs a state machine for each led shard of an internal topic that {@link CoordinatorLoops} gives to one loop. No method blocks, except {@link #close}.
+ * Operations run on the loop. Futures complete there too, so their dependents must not block, and they fail with a {@link CoordinatorException}.
  *
  * <p>*Thread-safe*, except for the methods that are marked as loop-only.
  */
@@ -54,17 +54,6 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
     private long wakeUpMillis = NEVER;
     private long pausedAtMillis = NEVER; // the shards' clock, while it is paused
     private long pausedMillis; // how far the shards' clock is behind the loop's
-
-    /** Creates a coordinator whose state is charged to no pool. */
-    public Coordinator(
-            CoordinatorTopic topic,
-            BiFunction<Integer, Timers, M> machines,
-            Loop.Factory loops,
-            Runnable endOfTurn,
-            Consumer<Error> onIsolated,
-            BiConsumer<String, Throwable> onFailure) {
-        this(topic, machines, CoordinatorMemory.unbounded(), loops, endOfTurn, onIsolated, onFailure);
-    }
 
     /**
      * Opens the loop, which is named after the key type. All callbacks run on it.
@@ -254,8 +243,8 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
         loop.close();
     }
 
-    private boolean mayLoad() {
-        return memory.mayLoad(shards.values().stream()
+    private void reportUnloaded() {
+        memory.loading(shards.values().stream()
                 .mapToLong(shard -> shard.core.unloadedBytes(shard.log.startOffset()))
                 .sum());
     }
@@ -328,6 +317,7 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
             if (core.role() != reportedRole) {
                 observer.onShardChanged(number, reportedRole, core.role());
                 reportedRole = core.role();
+                reportUnloaded();
             }
         }
 
@@ -356,7 +346,8 @@ public final class Coordinator<M extends StateMachine> implements AutoCloseable 
                 @Override
                 public void onBatches(ByteBuffer run, Runnable done) {
                     post(load, () -> {
-                        if (!mayLoad()) { // The node is told, and shuts down.
+                        reportUnloaded();
+                        if (!memory.mayLoad()) { // The node is told, and shuts down.
                             endLoading();
                         } else if (core().loaded(epoch, run)) {
                             done.run();

@@ -12,6 +12,6 @@ public interface CoordinatorObserver {
         return operation;
     }
 
-    /** Reports on the loop that a shard has changed its state. Every shard begins as FOLLOWING. */
+    /** Reports on the shard's loop that a shard has changed its state. Every shard begins as FOLLOWING. */
     default void onShardChanged(int shard, ShardCore.Role from, ShardCore.Role to) {}
 }

@@ -11,15 +11,26 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /** A loop that runs on the test's thread, with one event per turn and a clock that the test moves. */
 public final class ManualLoop implements Loop, Loop.Factory {
     private final Deque<Runnable> events = new ArrayDeque<>();
     private final TreeMap<Long, List<Runnable>> scheduled = new TreeMap<>();
+    private final AtomicReference<ManualLoop> running;
     private long nowNanos;
     private Ages.Gap jump = new Ages.Gap(0, 0);
     private Runnable endOfTurn = () -> {};
+
+    public ManualLoop() {
+        this(new AtomicReference<>());
+    }
+
+    /** @param running holds the loop whose event is running, for all loops of a node */
+    ManualLoop(AtomicReference<ManualLoop> running) {
+        this.running = running;
+    }
 
     @Override
     public Loop open(String name, Runnable end, Consumer<Throwable> onFailure) {
@@ -29,17 +40,30 @@ public final class ManualLoop implements Loop, Loop.Factory {
 
     /** Moves the clock, and runs what is due. */
     public void advance(long millis) {
+        moveClock(millis);
+        runUntilIdle();
+    }
+
+    void moveClock(long millis) {
         nowNanos += TimeUnit.MILLISECONDS.toNanos(millis);
         Map<Long, List<Runnable>> due = scheduled.headMap(nowNanos, true);
         due.values().forEach(events::addAll);
         due.clear();
-        runUntilIdle();
+    }
+
+    boolean hasEvents() {
+        return !events.isEmpty();
     }
 
     public void runUntilIdle() {
         for (Runnable event = events.poll(); event != null; event = events.poll()) {
-            event.run();
-            endOfTurn.run();
+            running.set(this);
+            try {
+                event.run();
+                endOfTurn.run();
+            } finally {
+                running.set(null);
+            }
         }
     }
 
@@ -62,11 +86,13 @@ public final class ManualLoop implements Loop, Loop.Factory {
 
     @Override
     public long nowNanos() {
+        assertCurrent();
         return nowNanos;
     }
 
     @Override
     public long nowMillis() {
+        assertCurrent();
         return 1000 + TimeUnit.NANOSECONDS.toMillis(nowNanos) + jump.lengthMillis();
     }
 
@@ -97,7 +123,11 @@ public final class ManualLoop implements Loop, Loop.Factory {
     }
 
     @Override
-    public void assertCurrent() {}
+    public void assertCurrent() {
+        if (running.get() != null && running.get() != this) {
+            throw new AssertionError("an event has used the state of another loop");
+        }
+    }
 
     @Override
     public void close() {}

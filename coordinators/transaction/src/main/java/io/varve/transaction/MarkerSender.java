@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers the markers of all shards (T13). The markers of one turn go to each node in one request. A marker is retried until it is committed or
+ * Delivers the markers of one loop's shards (T13). The markers of one turn go to each node in one request. A marker is retried until it is committed or
  * obsolete, or until its partition no longer exists. <i>Confined to the coordinator's loop.</i>
  */
 final class MarkerSender {

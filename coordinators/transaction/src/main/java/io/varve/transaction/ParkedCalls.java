@@ -2,6 +2,7 @@
 package io.varve.transaction;
 
 import io.varve.loop.Loop;
+import io.varve.memory.SharedSum;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,22 +21,23 @@ final class ParkedCalls {
     private final Loop loop;
     private final BiConsumer<String, Runnable> together;
     private final Map<String, List<Parked>> byId = new LinkedHashMap<>();
-    private int count;
+    private final SharedSum count;
     private boolean isSweepScheduled;
 
     /** @param together runs the retries of an id so that they share a write */
-    ParkedCalls(Loop loop, BiConsumer<String, Runnable> together) {
+    ParkedCalls(Loop loop, SharedSum count, BiConsumer<String, Runnable> together) {
+        this.count = count;
         this.together = together;
         this.loop = loop;
     }
 
     /** Runs {@code retry} once, when the id is unblocked or the deadline has passed. Returns false instead if the call may not wait. */
     boolean park(String id, long deadlineNanos, Runnable retry) {
-        if (count >= PARKED_MAX || deadlineNanos - loop.nowNanos() <= 0) {
+        if (count.total() >= PARKED_MAX || deadlineNanos - loop.nowNanos() <= 0) {
             return false;
         }
         byId.computeIfAbsent(id, absent -> new ArrayList<>(1)).add(new Parked(deadlineNanos, retry));
-        count++;
+        count.add(1);
         scheduleSweep();
         return true;
     }
@@ -44,7 +46,7 @@ final class ParkedCalls {
     void wake(String id) {
         List<Parked> calls = byId.remove(id);
         if (calls != null) {
-            count -= calls.size();
+            count.add(-calls.size());
             loop.post(() ->
                     together.accept(id, () -> calls.forEach(call -> call.retry().run())));
         }

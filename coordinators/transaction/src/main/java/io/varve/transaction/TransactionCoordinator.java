@@ -2,6 +2,7 @@
 package io.varve.transaction;
 
 import io.varve.coordinator.Coordinator;
+import io.varve.coordinator.CoordinatorLoops;
 import io.varve.coordinator.core.CoordinatorException;
 import io.varve.coordinator.core.CoordinatorMemory;
 import io.varve.coordinator.core.Done;
@@ -9,6 +10,7 @@ import io.varve.coordinator.core.Reply;
 import io.varve.coordinator.core.Step;
 import io.varve.coordinator.core.Timers;
 import io.varve.loop.Loop;
+import io.varve.memory.SharedSum;
 import io.varve.memory.StateMemory;
 import io.varve.memory.StateShare;
 import io.varve.proto.internal.v1.MarkerHold;
@@ -39,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Coordinates the transactional ids of the shards that this node leads. It checks no ACLs. No method blocks, except {@link #close}. Futures complete
- * on the coordinator's loop, and fail with a {@link CoordinatorException}. <i>Thread-safe.</i>
+ * on the loop of the id's shard, and fail with a {@link CoordinatorException}. <i>Thread-safe.</i>
  */
 public final class TransactionCoordinator implements AutoCloseable {
     /** How long a request waits for the markers of the previous transaction before it fails with CONCURRENT_TRANSACTIONS (T7). */
@@ -49,15 +51,9 @@ public final class TransactionCoordinator implements AutoCloseable {
     private final Supplier<CompletableFuture<Long>> producerIds;
     private final IntUnaryOperator uncleanEpochs;
     private final TransactionObserver observer;
-    private final CoordinatorMemory memory;
-    private final Coordinator<TransactionMachine> runtime;
-    private final MarkerSender markers;
-    private final ParkedCalls parked;
+    private final CoordinatorLoops<Part> parts;
+    private final SharedSum parkedCount = new SharedSum();
     private final AtomicInteger openCount = new AtomicInteger();
-
-    // Confined to the loop.
-    private final MarkerGate[] gates = new MarkerGate[TransactionSettings.TOPIC.shards()];
-    private int holds;
 
     /**
      * @param producerIds never returns the same id twice in the whole cluster (T4)
@@ -74,45 +70,76 @@ public final class TransactionCoordinator implements AutoCloseable {
             Loop.Factory loops,
             BiConsumer<String, Throwable> onFailure) {
         this.settings = settings;
-        this.memory = new CoordinatorMemory(pool, StateShare.TRANSACTIONS);
         this.producerIds = producerIds;
         this.uncleanEpochs = uncleanEpochs;
         this.observer = observer;
-        this.runtime = new Coordinator<>(
-                TransactionSettings.TOPIC,
-                this::newMachine,
-                memory,
+        this.parts = new CoordinatorLoops<>(
                 loops,
-                this::endOfTurn,
-                isolation -> onIsolated(),
-                onFailure);
-        this.markers = new MarkerSender(runtime.loop(), cluster);
-        this.parked = new ParkedCalls(
-                runtime.loop(), (id, retries) -> runtime.together(TransactionSettings.TOPIC.shardOf(id), retries));
+                new CoordinatorMemory(pool, StateShare.TRANSACTIONS),
+                (index, loop, memory) -> new Part(loop, memory, cluster, onFailure),
+                part -> part.runtime);
     }
 
-    private void onIsolated() {
-        parked.wakeAll(); // P69: the retries are refused, so their clients look for another coordinator.
-    }
+    /** What is confined to one loop. */
+    private final class Part {
+        final CoordinatorMemory memory;
+        final Coordinator<TransactionMachine> runtime;
+        final MarkerSender markers;
+        final ParkedCalls parked;
+        final MarkerGate[] gates = new MarkerGate[TransactionSettings.TOPIC.shards()];
+        int holds;
 
-    private TransactionMachine newMachine(int shard, Timers timers) {
-        gates[shard] = new MarkerGate(runtime.loop(), markers); // T30: a hold does not survive a reload.
-        return new TransactionMachine(
-                settings,
-                runtime.epoch(shard),
-                uncleanEpochs.applyAsInt(shard),
-                timers,
-                new Port(gates[shard]),
-                memory);
-    }
+        Part(Loop.Factory loop, CoordinatorMemory memory, MarkerPort cluster, BiConsumer<String, Throwable> onFailure) {
+            this.memory = memory;
+            this.runtime = new Coordinator<>(
+                    TransactionSettings.TOPIC,
+                    this::newMachine,
+                    memory,
+                    loop,
+                    this::endOfTurn,
+                    isolation -> onIsolated(),
+                    onFailure);
+            this.markers = new MarkerSender(runtime.loop(), cluster);
+            this.parked = new ParkedCalls(
+                    runtime.loop(),
+                    parkedCount.newPart(),
+                    (id, retries) -> runtime.together(TransactionSettings.TOPIC.shardOf(id), retries));
+        }
 
-    private void endOfTurn() {
-        markers.endOfTurn();
+        private void onIsolated() {
+            parked.wakeAll(); // P69: the retries are refused, so their clients look for another coordinator.
+        }
+
+        private TransactionMachine newMachine(int shard, Timers timers) {
+            gates[shard] = new MarkerGate(runtime.loop(), markers); // T30: a hold does not survive a reload.
+            return new TransactionMachine(
+                    settings,
+                    runtime.epoch(shard),
+                    uncleanEpochs.applyAsInt(shard),
+                    timers,
+                    new Port(gates[shard], parked),
+                    memory);
+        }
+
+        private void endOfTurn() {
+            markers.endOfTurn();
+        }
+
+        CompletableFuture<Long> hold(int shard, MarkerHold request) {
+            return request.getRelease()
+                    ? runtime.write(
+                            shard, machine -> TransactionMachine.confirmed(gates[shard].release(request.getId())))
+                    : runtime.read(
+                                    shard,
+                                    (machine, offset) -> gates[shard].hold(
+                                            request.getId(), ((long) runtime.epoch(shard) << 32) + ++holds))
+                            .thenCompose(drained -> drained);
+        }
     }
 
     /** Returns the runtime, which the node tells about leadership and topics. */
-    public Coordinator<?> runtime() {
-        return runtime;
+    public CoordinatorLoops<?> runtime() {
+        return parts;
     }
 
     /** See {@link TransactionMachine#init}. The future completes when the markers of an aborted transaction are committed. */
@@ -138,7 +165,7 @@ public final class TransactionCoordinator implements AutoCloseable {
         Call<ProducerIdAndEpoch> call =
                 new Call<>(id, (machine, newProducerId) -> machine.end(id, given, commit, v2, newProducerId));
         call.isCommit = commit;
-        runtime.execute(call::start);
+        call.runtime.execute(call::start);
         return call.result;
     }
 
@@ -149,24 +176,19 @@ public final class TransactionCoordinator implements AutoCloseable {
 
     /** Starts or releases a hold (T30). It was unbroken if both calls return the same receipt. */
     public CompletableFuture<Long> hold(MarkerHold request) {
-        int shard = request.getShard();
-        return request.getRelease()
-                ? runtime.write(shard, machine -> TransactionMachine.confirmed(gates[shard].release(request.getId())))
-                : runtime.read(
-                                shard,
-                                (machine, offset) -> gates[shard].hold(
-                                        request.getId(), ((long) runtime.epoch(shard) << 32) + ++holds))
-                        .thenCompose(drained -> drained);
+        return parts.of(request.getShard()).hold(request.getShard(), request);
     }
 
     /** See {@link TransactionMachine#describe}. */
     public CompletableFuture<TransactionDescription> describe(String id) {
-        return runtime.read(TransactionSettings.TOPIC.shardOf(id), (machine, offset) -> machine.describe(id));
+        return parts.of(id)
+                .runtime
+                .read(TransactionSettings.TOPIC.shardOf(id), (machine, offset) -> machine.describe(id));
     }
 
     /** See {@link TransactionMachine#list}. */
     public CompletableFuture<List<TransactionDescription>> list(int shard, ListTransactionsRequest request, int limit) {
-        return runtime.read(shard, (machine, offset) -> machine.list(request, limit));
+        return parts.of(shard).runtime.read(shard, (machine, offset) -> machine.list(request, limit));
     }
 
     /** Returns the number of open transactions that this node coordinates. */
@@ -176,17 +198,19 @@ public final class TransactionCoordinator implements AutoCloseable {
 
     /** Returns the number of markers that this node has yet to get committed. */
     public int pendingMarkers() {
-        return markers.pendingCount();
+        return parts.all().stream()
+                .mapToInt(part -> part.markers.pendingCount())
+                .sum();
     }
 
     @Override
     public void close() {
-        runtime.close();
+        parts.close();
     }
 
     private <A> Call<A> call(String id, BiFunction<TransactionMachine, LongSupplier, Step<Answer<A>>> operation) {
         Call<A> call = new Call<>(id, operation);
-        runtime.execute(call::start);
+        call.runtime.execute(call::start);
         return call;
     }
 
@@ -195,7 +219,9 @@ public final class TransactionCoordinator implements AutoCloseable {
         private static final long NO_ID = -1;
 
         final CompletableFuture<A> result = new CompletableFuture<>();
+        final Coordinator<TransactionMachine> runtime;
         boolean isCommit;
+        private final ParkedCalls parked;
         private final String id;
         private final BiFunction<TransactionMachine, LongSupplier, Step<Answer<A>>> operation;
         private long startNanos;
@@ -203,6 +229,9 @@ public final class TransactionCoordinator implements AutoCloseable {
         private boolean needsProducerId;
 
         Call(String id, BiFunction<TransactionMachine, LongSupplier, Step<Answer<A>>> operation) {
+            Part part = parts.of(id);
+            this.runtime = part.runtime;
+            this.parked = part.parked;
             this.id = id;
             this.operation = operation;
         }
@@ -267,8 +296,10 @@ public final class TransactionCoordinator implements AutoCloseable {
 
     private final class Port implements TransactionPort {
         private final MarkerGate gate;
+        private final ParkedCalls parked;
 
-        Port(MarkerGate gate) {
+        Port(MarkerGate gate, ParkedCalls parked) {
+            this.parked = parked;
             this.gate = gate;
         }
 

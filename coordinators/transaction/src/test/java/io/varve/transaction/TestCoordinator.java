@@ -3,7 +3,8 @@ package io.varve.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.varve.coordinator.ManualLoop;
+import io.varve.coordinator.CoordinatorLoops;
+import io.varve.coordinator.ManualLoops;
 import io.varve.coordinator.MemoryCoordinatorLog;
 import io.varve.coordinator.core.CoordinatorException;
 import io.varve.coordinator.core.TopicsView;
@@ -49,7 +50,7 @@ final class TestCoordinator implements MarkerPort {
         }
     }
 
-    final ManualLoop loop = new ManualLoop();
+    final ManualLoops loop = new ManualLoops(CoordinatorLoops.LOOPS_MAX);
     final MemoryCoordinatorLog log = MemoryCoordinatorLog.holding(1 << 20);
     final Map<PartitionId, MarkerPort.Leader> leaders =
             new HashMap<>(Map.of(FIRST, new MarkerPort.Leader(1, 5), SECOND, new MarkerPort.Leader(1, 6)));

@@ -29,6 +29,27 @@ public interface Loop extends AutoCloseable {
         default Loop open(String name, Runnable endOfTurn) {
             return open(name, endOfTurn, failure -> {});
         }
+
+        /** Returns how many loops a component should open if it can divide its work. */
+        default int parallelism() {
+            return 1;
+        }
+
+        /** Returns a factory of the same loops with this {@link #parallelism}. */
+        default Factory withParallelism(int loops) {
+            Factory same = this;
+            return new Factory() {
+                @Override
+                public Loop open(String name, Runnable endOfTurn, Consumer<Throwable> onFailure) {
+                    return same.open(name, endOfTurn, onFailure);
+                }
+
+                @Override
+                public int parallelism() {
+                    return loops;
+                }
+            };
+        }
     }
 
     /** Submits an event that must not be lost. It is accepted however many events are queued. */

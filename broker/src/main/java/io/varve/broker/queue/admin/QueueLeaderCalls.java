@@ -2,8 +2,8 @@
 package io.varve.broker.queue.admin;
 
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.error.Futures;
 import io.varve.coordinator.core.Reply;
-import io.varve.loop.Loop;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.AdministerQueueLeaderRequest;
 import io.varve.proto.internal.v1.AdministerQueueLeaderResponse;
@@ -19,17 +19,38 @@ import io.varve.queue.core.QueuePartition;
 import io.varve.queue.core.QueueStatus;
 import io.varve.queue.leader.LeaderCores;
 import io.varve.queue.state.StateMessages;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Serves the leader's part of administrative calls, for this node and for others. It checks no ACLs, and never blocks. <i>Thread-safe.</i> */
-public record QueueLeaderCalls(Loop loop, LeaderCores cores) {
+public record QueueLeaderCalls(List<LeaderCores> loops, Function<String, LeaderCores> byQueue) {
     /** Returns the status of the selected cores that this node has open. */
     public CompletableFuture<Map<QueuePartition, QueueStatus>> statuses(Predicate<QueuePartition> selected) {
-        return CompletableFuture.supplyAsync(() -> cores.statuses(selected), loop::post);
+        return onAllLoops(cores -> cores.statuses(selected)).thenApply(found -> {
+            Map<QueuePartition, QueueStatus> all = new LinkedHashMap<>();
+            found.forEach(all::putAll);
+            return all;
+        });
+    }
+
+    /** See {@link LeaderCores#closeAll}. */
+    public CompletableFuture<?> closeAll(Error why) {
+        return onAllLoops(cores -> {
+            cores.closeAll(why);
+            return true;
+        });
+    }
+
+    private <T> CompletableFuture<List<T>> onAllLoops(Function<LeaderCores, T> task) {
+        return Futures.all(loops.stream()
+                .map(cores -> CompletableFuture.supplyAsync(() -> task.apply(cores), cores.loop()::post))
+                .toList());
     }
 
     /** The future fails with a {@link BrokerException}. */
@@ -54,9 +75,10 @@ public record QueueLeaderCalls(Loop loop, LeaderCores cores) {
         return done.thenApply(any -> response.build());
     }
 
-    /** If one of the cores has workers or locks, it closes none and fails with NON_EMPTY_GROUP (Q21). */
+    /** If one of a queue's cores has workers or locks, it closes none of them and fails with NON_EMPTY_GROUP (Q21). */
     public CompletableFuture<Void> closeUnused(Predicate<QueuePartition> selected) {
-        return CompletableFuture.runAsync(() -> BrokerException.throwIfSet(cores.closeUnused(selected)), loop::post);
+        return onAllLoops(cores -> Optional.ofNullable(cores.closeUnused(selected)))
+                .thenAccept(refusals -> refusals.forEach(refusal -> refusal.ifPresent(BrokerException::throwIfSet)));
     }
 
     /** Opens the core if necessary, and makes the records available again. The future has the offsets that the log no longer has (Q13). */
@@ -65,7 +87,8 @@ public record QueueLeaderCalls(Loop loop, LeaderCores cores) {
         CompletableFuture<List<Long>> gone = new CompletableFuture<>();
         Reply<List<Long>> reply =
                 Reply.of(gone::complete, error -> gone.completeExceptionally(new BrokerException(error)));
-        loop.post(() -> cores.redrive(partition, request.getOffsetsList(), reply));
+        LeaderCores cores = byQueue.apply(partition.queue());
+        cores.loop().post(() -> cores.redrive(partition, request.getOffsetsList(), reply));
         return gone;
     }
 

@@ -64,8 +64,8 @@ public final class LocalQueueStates {
         return topic;
     }
 
-    Loop loop() {
-        return coordinator.loop();
+    Loop loopOf(String queue) {
+        return coordinator.loopOf(queue);
     }
 
     Executor calls() {

@@ -165,7 +165,7 @@ public final class QueueStateCalls {
         });
     }
 
-    /** Stores a head and pages. The writes of one turn of the queue loop share a request to each coordinator (Q3). */
+    /** Stores a head and pages. The writes of one turn of a queue loop share a request to each coordinator (Q3). */
     public CompletableFuture<Void> write(QueuePartition partition, QueueHead head, SortedMap<Long, QueuePage> pages) {
         QueueStateWrite write = StateMessages.write(partition, head, pages);
         return request(QueueStates.TOPIC.shardOf(partition.queue()), Effect.CHANGE, route -> {
@@ -174,7 +174,7 @@ public final class QueueStateCalls {
             }
             CompletableFuture<Void> result = new CompletableFuture<>();
             if (addUnsent(new Write(route, write, result))) {
-                local.loop().post(this::sendWrites);
+                local.loopOf(partition.queue()).post(this::sendWrites);
             }
             return result;
         });

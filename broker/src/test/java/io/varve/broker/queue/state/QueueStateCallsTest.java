@@ -143,7 +143,7 @@ class QueueStateCallsTest {
                         () -> List.of(
                                 calls.write(FIRST, fenced, new TreeMap<>()),
                                 calls.write(SECOND, valid, new TreeMap<>())),
-                        own.loop()::post)
+                        own.loopOf(FIRST.queue())::post)
                 .join();
 
         assertThat(error(writes.get(0)).getReason()).isEqualTo(ErrorReason.ERROR_REASON_FENCED_STATE_EPOCH);

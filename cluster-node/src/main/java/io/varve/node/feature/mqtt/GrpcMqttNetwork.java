@@ -57,14 +57,25 @@ public final class GrpcMqttNetwork implements MqttNetwork {
             if (channel.isEmpty()) {
                 return;
             }
-            link = new Link(nodeId, channel.get());
-            links.put(nodeId, link);
-            link.start();
+            link = open(nodeId, channel.get());
         }
         link.send(frame);
         if (queuedBytes.get() > queuedBytesMax.getAsLong()) {
             links.values().stream().max(Comparator.comparingLong(Link::bytes)).ifPresent(Link::cancel);
         }
+    }
+
+    /** Returns the node's link, which another loop may have just opened. No frame can be sent on it before it has started. */
+    private Link open(int nodeId, Channel channel) {
+        Link link = new Link(nodeId, channel);
+        synchronized (link) {
+            Link other = links.putIfAbsent(nodeId, link);
+            if (other != null) {
+                return other;
+            }
+            link.start();
+        }
+        return link;
     }
 
     @Override

@@ -16,6 +16,7 @@ import io.varve.loop.BoundedPool;
 import io.varve.memory.StateShare;
 import io.varve.mqttcoordinator.MqttNode;
 import io.varve.mqttcoordinator.link.MqttView;
+import io.varve.node.config.MemoryPlan;
 import io.varve.node.feature.Feature;
 import io.varve.node.feature.FeatureContext;
 import io.varve.node.peer.PeerChannels;
@@ -25,17 +26,24 @@ import java.util.Objects;
 import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.Nullable;
 
-/** The MQTT loop. Every node runs it, with or without an MQTT listener, because any node can lead a shard or a routed partition. */
+/** The MQTT loops. Every node runs them, with or without an MQTT listener, because any node can lead a shard or a routed partition. */
 public final class MqttFeature implements Feature.WithTopic {
     private static final long QUEUED_FRAME_BYTES_MIN = 16 << 20;
     private static final long QUEUED_FRAME_BYTES_MAX = 48 << 20;
 
+    /** A parser can hold 64 MiB of decompressed records. */
+    private static final long HEAP_PER_PARSER = 512L << 20;
+
     private final FeatureContext node;
-    private final ExecutorService parsers = BoundedPool.of("mqtt-parser", 1, PartitionLogs.UNPARSED_READS_MAX);
+    private final ExecutorService parsers;
     private @Nullable NodeMqtt mqtt;
 
     public MqttFeature(FeatureContext node) {
         this.node = node;
+        long threads =
+                Math.min(node.config().threads().coordinatorLoops(), MemoryPlan.CURRENT.heapBytes() / HEAP_PER_PARSER);
+        int reads = PartitionLogs.UNPARSED_READS_MAX;
+        this.parsers = BoundedPool.of("mqtt-parser", Math.clamp(threads, 1, reads), reads);
     }
 
     @Override
@@ -65,7 +73,7 @@ public final class MqttFeature implements Feature.WithTopic {
                 node::image,
                 FeatureContext::log);
         node.metrics().collect(new MqttGauges(cores::status, settings));
-        node.serve(new MqttLinkGrpcService(cores::receive, cores.runtime()::execute));
+        node.serve(new MqttLinkGrpcService(cores::receive));
     }
 
     @Override

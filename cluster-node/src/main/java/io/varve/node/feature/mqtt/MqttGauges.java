@@ -15,13 +15,13 @@ import java.util.function.ToLongFunction;
 
 /** The state of the MQTT shards that this node coordinates, and the node's limits. <i>Thread-safe.</i> */
 public final class MqttGauges implements MultiCollector {
-    /** If the cores' loop is busy for longer, a scrape reports the previous values. */
+    /** If one of the cores' loops is busy for longer, a scrape reports the previous values. */
     private static final long WAIT_MILLIS = 250;
 
     private final Supplier<CompletableFuture<List<MqttStatus>>> status;
     private final MqttSettings settings;
     private CompletableFuture<?> pending = CompletableFuture.completedFuture(null); // guarded by this
-    private volatile List<MqttStatus> latest = List.of(); // volatile: written on the cores' loop
+    private volatile List<MqttStatus> latest = List.of(); // volatile: written on one of the cores' loops
 
     public MqttGauges(Supplier<CompletableFuture<List<MqttStatus>>> status, MqttSettings settings) {
         this.status = status;

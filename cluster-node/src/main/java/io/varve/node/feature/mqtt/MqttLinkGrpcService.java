@@ -8,20 +8,18 @@ import io.varve.proto.internal.v1.MqttLinkServiceGrpc;
 import io.varve.proto.internal.v1.SendMqttFramesRequest;
 import io.varve.proto.internal.v1.SendMqttFramesResponse;
 import io.varve.transport.CertifiedNode;
-import java.util.concurrent.Executor;
-import java.util.function.Consumer;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 
-/** {@code varve.internal.v1.MqttLinkService}. It reads frames no faster than the MQTT loop handles them (M11). <i>Thread-safe.</i> */
+/** {@code varve.internal.v1.MqttLinkService}. It reads frames no faster than the MQTT loops handle them (M11). <i>Thread-safe.</i> */
 public final class MqttLinkGrpcService extends MqttLinkServiceGrpc.MqttLinkServiceImplBase {
     private static final int FRAMES_PER_REQUEST = 8;
 
-    private final Consumer<MqttFrame> receiver;
-    private final Executor loop;
+    private final BiConsumer<MqttFrame, Runnable> receiver;
 
-    /** @param loop the loop to which the receiver posts each frame */
-    public MqttLinkGrpcService(Consumer<MqttFrame> receiver, Executor loop) {
+    /** @param receiver runs the task, on any thread, when it has handled the frame */
+    public MqttLinkGrpcService(BiConsumer<MqttFrame, Runnable> receiver) {
         this.receiver = receiver;
-        this.loop = loop;
     }
 
     @Override
@@ -30,15 +28,16 @@ public final class MqttLinkGrpcService extends MqttLinkServiceGrpc.MqttLinkServi
         call.disableAutoRequest();
         call.request(2 * FRAMES_PER_REQUEST);
         return new StreamObserver<>() {
-            private long frames;
+            private final AtomicLong handledFrames = new AtomicLong();
 
             @Override
             public void onNext(SendMqttFramesRequest request) {
                 CertifiedNode.require(request.getFrame().getNodeId());
-                receiver.accept(request.getFrame());
-                if (++frames % FRAMES_PER_REQUEST == 0) {
-                    loop.execute(() -> call.request(FRAMES_PER_REQUEST));
-                }
+                receiver.accept(request.getFrame(), () -> {
+                    if (handledFrames.incrementAndGet() % FRAMES_PER_REQUEST == 0) {
+                        call.request(FRAMES_PER_REQUEST);
+                    }
+                });
             }
 
             @Override

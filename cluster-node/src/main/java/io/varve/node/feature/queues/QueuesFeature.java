@@ -31,7 +31,7 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The queue coordinator and its loop. {@link #connect} adds the queue cores once the data plane exists. */
+/** The queue coordinator and its loops. {@link #connect} adds the queue cores once the data plane exists. */
 public final class QueuesFeature implements Feature.WithTopic {
     private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(10);
 

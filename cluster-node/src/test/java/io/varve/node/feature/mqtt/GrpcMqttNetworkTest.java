@@ -36,9 +36,10 @@ class GrpcMqttNetworkTest {
 
     @BeforeEach
     void start() throws IOException {
-        var service = new MqttLinkGrpcService(frame -> received.add(frame.getIncarnation()), task -> {
+        var service = new MqttLinkGrpcService((frame, handled) -> {
+            received.add(frame.getIncarnation());
             if (!isStalled) {
-                task.run();
+                handled.run();
             }
         });
         server = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))

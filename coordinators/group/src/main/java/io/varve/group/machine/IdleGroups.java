@@ -11,10 +11,13 @@ import io.varve.proto.AclWords;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -22,34 +25,41 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.group.Group;
 import org.apache.kafka.coordinator.group.classic.ClassicGroup;
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupMemberMetadataKey;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Evicts the node's longest-idle consumer groups when their memory runs short. Each shard ranks the groups of all led shards, and deletes
- * its own part of the first ones. <i>Confined to the coordinator's loop</i>, except for {@link #evicted}.
+ * its own part of the first ones. <i>Thread-safe</i>; each {@link Shard} is confined to its loop.
  */
-final class IdleGroups {
+public final class IdleGroups {
     private static final Logger LOG = LoggerFactory.getLogger(IdleGroups.class);
     private static final long CHECK_MILLIS_MAX = 60_000;
     private static final int GROUPS_PER_STEP = 1_000;
 
-    private record Idle(Shard shard, Group group, long sinceMillis) {}
+    private record Idle(Shard shard, String group, long sinceMillis, long bytes) {}
 
-    final AtomicLong evicted = new AtomicLong();
-    private final Set<Shard> led = new LinkedHashSet<>();
-    private final CoordinatorMemory memory;
+    /** What the shards of one loop use. */
+    public record OnLoop(IdleGroups node, CoordinatorMemory memory, Executor events) {}
+
+    private final AtomicLong evicted = new AtomicLong();
+    private final Set<Shard> led = new CopyOnWriteArraySet<>();
     private final long minIdleMillis;
     private final long checkMillis;
 
-    IdleGroups(GroupSettings settings, CoordinatorMemory memory) {
-        this.memory = memory;
+    public IdleGroups(GroupSettings settings) {
         this.minIdleMillis = settings.minIdle().toMillis();
         this.checkMillis = Math.min(CHECK_MILLIS_MAX, settings.expiryCheck().toMillis());
     }
 
+    public long evictedGroups() {
+        return evicted.get();
+    }
+
     /** The part of one partition of the internal topic. */
     final class Shard {
+        private final OnLoop loop;
         private final KafkaGroups groups;
         private final KafkaState state;
         private final GroupHeap heap;
@@ -58,7 +68,11 @@ final class IdleGroups {
         /** The records of the consumer protocol have no times, and a member on a quiet topic may commit nothing. */
         private final Map<String, Long> lastMemberMillis = new HashMap<>();
 
-        Shard(KafkaGroups groups, KafkaState state, GroupHeap heap, Timers timers) {
+        /** The idle groups of the shards on other loops, for the next ranking. */
+        private @Nullable Map<Shard, List<Idle>> surveyed;
+
+        Shard(OnLoop loop, KafkaGroups groups, KafkaState state, GroupHeap heap, Timers timers) {
+            this.loop = loop;
             this.groups = groups;
             this.state = state;
             this.heap = heap;
@@ -102,20 +116,52 @@ final class IdleGroups {
         }
 
         private List<String> choose() {
-            long shortage = memory.shortageBytes();
+            long shortage = loop.memory.shortageBytes();
+            Map<Shard, List<Idle>> others = surveyed != null ? surveyed : Map.of();
+            boolean mayRank = shortage > 0 && (surveyed != null || !surveyOtherLoops());
+            surveyed = null;
             List<String> chosen = new ArrayList<>();
-            Stream<Idle> all = shortage == 0 ? Stream.empty() : led.stream().flatMap(Shard::idle);
+            Stream<Idle> all = !mayRank
+                    ? Stream.empty()
+                    : led.stream()
+                            .flatMap(shard -> shard.loop.equals(loop)
+                                    ? shard.idle()
+                                    : others.getOrDefault(shard, List.of()).stream());
             for (Idle idle :
                     all.sorted(Comparator.comparingLong(Idle::sinceMillis)).toList()) {
                 if (shortage <= 0 || chosen.size() == GROUPS_PER_STEP) {
                     break;
                 }
-                shortage -= idle.shard.heap.emptyGroupBytes(idle.group);
+                shortage -= idle.bytes;
                 if (idle.shard == this) {
-                    chosen.add(idle.group.groupId());
+                    chosen.add(idle.group);
                 }
             }
             return chosen;
+        }
+
+        /** Asks the shards of other loops for their idle groups, and then checks again. Returns false if there are no such shards. */
+        private boolean surveyOtherLoops() {
+            Map<Shard, List<Idle>> found = new ConcurrentHashMap<>();
+            CompletableFuture<?>[] answers = led.stream()
+                    .filter(shard -> !shard.loop.equals(loop))
+                    .map(shard -> CompletableFuture.runAsync(
+                            () -> found.put(
+                                    shard, led.contains(shard) ? shard.idle().toList() : List.of()),
+                            shard.loop.events))
+                    .toArray(CompletableFuture<?>[]::new);
+            if (answers.length > 0) {
+                var unused = CompletableFuture.allOf(answers)
+                        .thenRunAsync(
+                                () -> {
+                                    if (led.contains(this)) {
+                                        surveyed = found;
+                                        schedule(0);
+                                    }
+                                },
+                                loop.events);
+            }
+            return answers.length > 0;
         }
 
         private Stream<Idle> idle() {
@@ -124,7 +170,7 @@ final class IdleGroups {
                     .filter(group -> group.isEmpty() && group.type() != Group.GroupType.SHARE)
                     .filter(group -> !inTransaction.contains(group.groupId())
                             && !GroupSettings.isRedriveProgress(group.groupId()))
-                    .map(group -> new Idle(this, group, activeMillis(group)))
+                    .map(group -> new Idle(this, group.groupId(), activeMillis(group), heap.emptyGroupBytes(group)))
                     .filter(idle -> timers.ages().of(idle.sinceMillis) >= minIdleMillis); // K7
         }
 

@@ -95,7 +95,7 @@ public final class KafkaGroups implements StateMachine {
             Map<Long, CoordinatorPosition> admitted,
             Supplier<QueueConfigs> queues,
             CoordinatorMemory memory,
-            IdleGroups idleGroups) {
+            IdleGroups.OnLoop idleGroups) {
         this.shares = new ShareGroups(this, snapshots, timers, queues);
         this.producers = new OffsetProducers(name, admitted);
         this.timers = timers;
@@ -107,7 +107,7 @@ public final class KafkaGroups implements StateMachine {
         this.admission = new GroupAdmission(state, heap, memory);
         this.releases = new PartialReleases(state);
         this.evictions = new Evictions(state, timers);
-        this.idle = idleGroups.new Shard(this, state, heap, timers);
+        this.idle = idleGroups.node().new Shard(idleGroups, this, state, heap, timers);
         this.newPartitions = new NewPartitions(this, state, patterns, timers);
     }
 

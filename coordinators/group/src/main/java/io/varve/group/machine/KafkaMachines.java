@@ -24,7 +24,7 @@ import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
 import org.apache.kafka.coordinator.group.metrics.GroupCoordinatorMetrics;
 import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
 
-/** Makes Kafka's state machines, with the settings that they share. */
+/** Makes Kafka's state machines for one loop, with the settings that they share. */
 public final class KafkaMachines {
     /** The most members that Kafka's state machine allows in a share group. */
     private static final int SHARE_MEMBERS_MAX = 1000;
@@ -33,7 +33,7 @@ public final class KafkaMachines {
     private static final int INITIALIZE_RETRY_MILLIS = 1000;
 
     private final CoordinatorMemory memory;
-    private final IdleGroups idle;
+    private final IdleGroups.OnLoop idle;
     private final Consumer<String> onGroupChanged;
     private volatile QueueConfigs queues = QueueConfigs.NONE; // volatile: set by the thread that starts the node
     private final GroupCoordinatorConfig config;
@@ -44,9 +44,10 @@ public final class KafkaMachines {
     private final GroupCoordinatorMetrics metrics = new GroupCoordinatorMetrics(new MetricsRegistry(), new Metrics());
 
     /** @param onGroupChanged receives, on the coordinator's loop, each group whose assignments a committed record may have changed */
-    public KafkaMachines(GroupSettings settings, CoordinatorMemory memory, Consumer<String> onGroupChanged) {
+    public KafkaMachines(
+            GroupSettings settings, CoordinatorMemory memory, IdleGroups.OnLoop idle, Consumer<String> onGroupChanged) {
         this.memory = memory;
-        this.idle = new IdleGroups(settings, memory);
+        this.idle = idle;
         this.onGroupChanged = onGroupChanged;
         Map<String, Object> properties = properties(settings);
         AbstractConfig all = new AbstractConfig(
@@ -55,11 +56,6 @@ public final class KafkaMachines {
                 false);
         this.config = new GroupCoordinatorConfig(all);
         this.groupConfigs = new KafkaGroupConfigs(config, new ShareGroupConfig(all), () -> queues);
-    }
-
-    /** Any thread may call this. */
-    public long evictedGroups() {
-        return idle.evicted.get();
     }
 
     public void readQueueConfigsFrom(QueueConfigs source) {

@@ -182,7 +182,7 @@ class GroupMemoryTest {
         pool.open(StateShare.MQTT, "sessions").set(POOL_BYTES * 6 / 10);
         log.pass(120_000);
 
-        int evicted = (int) log.machines.evictedGroups();
+        int evicted = (int) log.idle.evictedGroups();
         assertThat(evicted).isBetween(1, 200);
         assertThat(groups())
                 .containsExactlyInAnyOrderElementsOf(
@@ -219,7 +219,7 @@ class GroupMemoryTest {
         log.time(Duration.ofDays(30).toMillis());
         log.pass(120_000);
 
-        assertThat(log.machines.evictedGroups()).isZero();
+        assertThat(log.idle.evictedGroups()).isZero();
     }
 
     private List<String> groups() {

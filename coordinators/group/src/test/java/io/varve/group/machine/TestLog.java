@@ -87,6 +87,7 @@ final class TestLog implements ShardPort {
         }
     }
 
+    final IdleGroups idle;
     final KafkaMachines machines;
     final ShardCore<KafkaGroups> core;
     final Deque<ByteBuffer> onTheWay = new ArrayDeque<>();
@@ -110,7 +111,9 @@ final class TestLog implements ShardPort {
 
     TestLog(GroupSettings settings, StateMemory pool) {
         CoordinatorMemory memory = new CoordinatorMemory(pool, StateShare.GROUPS);
-        machines = new KafkaMachines(settings, memory, changed::add);
+        idle = new IdleGroups(settings);
+        machines =
+                new KafkaMachines(settings, memory, new IdleGroups.OnLoop(idle, memory, Runnable::run), changed::add);
         core = new ShardCore<>("__consumer_offsets-0", timers -> machines.machine(0, timers), this, 1 << 20);
         memory.track("__consumer_offsets-0", core::heapBytes);
     }

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Serves the shards of all nodes from the data partitions that this node leads. It keeps nothing that a shard cannot send again. <i>Confined to the loop.</i> */
+/** Serves the shards of all nodes from one loop's part of the data partitions that this node leads. It keeps nothing that a shard cannot send again. <i>Confined to the loop.</i> */
 public final class Dispatcher {
     private static final int RESPONSE_BYTES = 256 << 10;
     private static final int RESPONSE_MESSAGES = 1000;
@@ -38,12 +38,12 @@ public final class Dispatcher {
     private final ShardFilters filters;
     private final Set<Read> reads = new LinkedHashSet<>();
 
-    public Dispatcher(Cores cores, DataLogs logs) {
+    public Dispatcher(Cores cores, DataLogs logs, ShardFilters filters) {
         this.cores = cores;
         this.logs = logs;
         this.pages = new PageCache(cores, logs);
         this.appends = new Appends(cores, logs);
-        this.filters = new ShardFilters(cores);
+        this.filters = filters;
     }
 
     public void append(int shard, AppendMessages request, Responder responder) {
@@ -52,7 +52,7 @@ public final class Dispatcher {
 
     public void changeFilters(PeerProcess origin, FilterChange change) {
         if (cores.view().isLedBy(change.getShard(), origin)) { // M13
-            filters.change(origin, change);
+            filters.lock.writing(() -> filters.change(origin, change));
         }
     }
 
@@ -109,6 +109,7 @@ public final class Dispatcher {
         private long offset;
         private int bytes;
         private int fetched;
+        private boolean isRegistered;
 
         Read(int shard, ReadMessages request, Responder responder) {
             this.shard = shard;
@@ -129,10 +130,9 @@ public final class Dispatcher {
         }
 
         void advance(@Nullable Page loaded, DataLogs.@Nullable Positions positions) {
-            boolean needsFilters = request.getKind() == Kind.KIND_FEED || request.getKind() == Kind.KIND_END;
             if (positions == null) {
                 fail(LinkResponse.newBuilder().setWhy("this node is not the leader"));
-            } else if (needsFilters && !filters.isCurrent(shard, responder.origin(), request)) {
+            } else if (!withCurrentFilters(() -> {})) {
                 fail(LinkResponse.newBuilder().setStatus(LinkResponse.Status.STATUS_UNREGISTERED));
             } else if (request.getKind() == Kind.KIND_END) {
                 offset = positions.lastStableOffset();
@@ -147,7 +147,11 @@ public final class Dispatcher {
                 for (Page page = loaded != null ? loaded : pages.cached(partition, offset);
                         page != null && !isFull();
                         page = pages.cached(partition, offset)) {
-                    examine(page);
+                    Page next = page;
+                    if (!withCurrentFilters(() -> examine(next))) { // Another loop has replaced the registration.
+                        fail(LinkResponse.newBuilder().setStatus(LinkResponse.Status.STATUS_UNREGISTERED));
+                        return;
+                    }
                     response.setLagMs(
                             offset >= positions.lastStableOffset()
                                     ? 0
@@ -168,6 +172,21 @@ public final class Dispatcher {
                     pages.load(partition, request.getLeaderEpoch(), offset, this);
                 }
             }
+        }
+
+        /** M7: runs a task while no filter changes. Returns false instead if the read depends on a change that this node lacks. */
+        private boolean withCurrentFilters(Runnable task) {
+            if (request.getKind() != Kind.KIND_FEED && request.getKind() != Kind.KIND_END) {
+                task.run();
+                return true;
+            }
+            filters.lock.reading(() -> {
+                isRegistered = filters.isCurrent(shard, responder.origin(), request);
+                if (isRegistered) {
+                    task.run();
+                }
+            });
+            return isRegistered;
         }
 
         private boolean isAnswerable(DataLogs.Positions positions) {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.mqttcoordinator.dispatch;
 
-import io.varve.mqttcoordinator.link.Cores;
+import io.varve.memory.StateMemory;
+import io.varve.memory.StateShare;
 import io.varve.mqttcoordinator.link.PeerProcess;
 import io.varve.mqttcoordinator.route.FilterTrie;
 import io.varve.proto.MqttFilters;
@@ -12,8 +13,11 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A dispatcher's copy of the filters of all shards. They share one trie, so a record is matched once for all of them. <i>Confined to the loop.</i> */
-final class ShardFilters {
+/**
+ * A node's copy of the filters of all shards. They share one trie, so a record is matched once for all of them. The dispatchers of all loops use this
+ * one copy, and call its methods within its {@link #lock}.
+ */
+public final class ShardFilters {
     /** The heap for each level of a filter in the trie. */
     private static final int LEVEL_BYTES = 90;
 
@@ -32,11 +36,15 @@ final class ShardFilters {
 
     private final Map<Integer, Registration> registrations = new HashMap<>();
     private final FilterTrie<Integer> shards = new FilterTrie<>();
-    private final Cores cores;
+    private final int nodeId;
+    private final StateMemory.Account account;
+    final FilterLock lock;
     private long version;
 
-    ShardFilters(Cores cores) {
-        this.cores = cores;
+    public ShardFilters(int nodeId, StateMemory pool, FilterLock lock) {
+        this.nodeId = nodeId;
+        this.account = pool.open(StateShare.MQTT, "filters of other nodes");
+        this.lock = lock;
     }
 
     /** Applies a change unless an earlier one was lost. The shard's next read then finds the registration outdated (M7). */
@@ -48,7 +56,7 @@ final class ShardFilters {
             }
             Registration replaced = registrations.put(shard, new Registration(origin, change.getRegistration()));
             if (replaced != null) {
-                cores.memory().filters().add(-replaced.chargedBytes);
+                account.add(-replaced.chargedBytes);
             }
         }
         Registration known = registration(shard, origin, change.getRegistration());
@@ -58,10 +66,10 @@ final class ShardFilters {
             known.filters += change.getAddedCount() - change.getRemovedCount();
             change.getRemovedList().forEach(filter -> shards.remove(filter, shard));
             change.getAddedList().forEach(filter -> shards.add(filter, shard));
-            if (origin.nodeId() != cores.peers().nodeId()) { // A shard of this node has charged its filters.
+            if (origin.nodeId() != nodeId) { // A shard of this node has charged its filters.
                 long bytes = heapBytes(change.getAddedList()) - heapBytes(change.getRemovedList());
                 known.chargedBytes += bytes;
-                cores.memory().filters().add(bytes);
+                account.add(bytes);
             }
         }
     }

@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The requests of one node that wait for an answer. A request fails when it times out or its receiver's leadership ends. A failure is reported at the
+ * The requests of one loop that wait for an answer. A request fails when it times out or its receiver's leadership ends. A failure is reported at the
  * next tick, so that a caller can repeat the request at once without spinning. <i>Confined to the loop.</i>
  */
 public final class Calls {
@@ -29,7 +29,6 @@ public final class Calls {
     private final Cores cores;
     private final Map<Long, Call> open = new LinkedHashMap<>(); // in the order of their deadlines
     private List<Runnable> failed = new ArrayList<>();
-    private long lastId;
 
     Calls(Cores cores) {
         this.cores = cores;
@@ -46,8 +45,9 @@ public final class Calls {
             fail(callback, "the partition has no leader");
             return;
         }
-        open.put(++lastId, new Call(target, leader, cores.steadyMillis() + TIMEOUT_MILLIS, callback));
-        cores.peers().send(leader.nodeId(), LinkMessage.newBuilder().setRequest(request.setId(lastId)));
+        long id = cores.nextNumber();
+        open.put(id, new Call(target, leader, cores.steadyMillis() + TIMEOUT_MILLIS, callback));
+        cores.peers().send(leader.nodeId(), LinkMessage.newBuilder().setRequest(request.setId(id)));
     }
 
     /** Sends a request that needs no answer to a shard. */

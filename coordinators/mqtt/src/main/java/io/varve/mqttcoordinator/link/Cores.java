@@ -3,13 +3,16 @@ package io.varve.mqttcoordinator.link;
 
 import io.varve.loop.Loop;
 
-/** What the relay, the dispatcher and the shards of one node share. <i>Confined to the loop.</i> */
+/** What the relay, the dispatcher and the shards of one loop share. <i>Confined to the loop.</i> */
 public final class Cores {
     /** Each end of a channel sends a batch at least this often (M12). */
     public static final long HEARTBEAT_MILLIS = 1000;
 
     /** A channel ends after this much silence. */
     public static final long SILENCE_MILLIS = 4000;
+
+    /** The lowest bits of a number are the index of the loop that has drawn it. */
+    private static final int LOOP_BITS = 8;
 
     private final Loop loop;
     private final Peers peers;
@@ -20,7 +23,8 @@ public final class Cores {
     private MqttView view = MqttView.EMPTY;
     private long lastNumber;
 
-    public Cores(Loop loop, Peers peers, MqttLimits limits, MqttMemory memory, MqttObserver observer) {
+    public Cores(Loop loop, int loopIndex, Peers peers, MqttLimits limits, MqttMemory memory, MqttObserver observer) {
+        this.lastNumber = loopIndex;
         this.loop = loop;
         this.peers = peers;
         this.limits = limits;
@@ -61,9 +65,15 @@ public final class Cores {
         calls.viewChanged();
     }
 
-    /** Returns a number that this process has not used before. */
+    /** Returns a number that this process has not used before, and that is higher than this loop's earlier ones. */
     public long nextNumber() {
-        return ++lastNumber;
+        lastNumber += 1 << LOOP_BITS;
+        return lastNumber;
+    }
+
+    /** Returns the index of the loop whose {@link #nextNumber} this is. */
+    public static int loopOf(long number) {
+        return Math.floorMod(number, 1 << LOOP_BITS);
     }
 
     public long steadyMillis() {

@@ -7,7 +7,7 @@ import io.varve.memory.StateShare;
 import io.varve.record.BatchCheck;
 
 /**
- * The heap of one node's cores (M11). State is charged to the node's pool. The two caches and the messages that wait for an append are not: they
+ * The heap of one loop's cores (M11). State is charged to the node's pool. The two caches and the messages that wait for an append are not: they
  * use what is free in the pool, and shrink as it fills, so they never cause a refusal. <i>Confined to the loop.</i>
  */
 public final class MqttMemory {
@@ -23,25 +23,21 @@ public final class MqttMemory {
     private final StateMemory pool;
     private final MqttLimits limits;
     private final CoordinatorMemory shards;
-    private final StateMemory.Account filters;
+    private final int loops;
     private long freeBytes;
 
-    public MqttMemory(StateMemory pool, MqttLimits limits) {
+    /** @param loops how many loops divide the node's caches */
+    public MqttMemory(StateMemory pool, MqttLimits limits, CoordinatorMemory shards, int loops) {
         this.pool = pool;
         this.limits = limits;
-        this.shards = new CoordinatorMemory(pool, StateShare.MQTT);
-        this.filters = pool.open(StateShare.MQTT, "filters of other nodes");
+        this.shards = shards;
+        this.loops = loops;
         refresh();
     }
 
     /** Returns what charges the shards, and admits their new state. */
     public CoordinatorMemory shards() {
         return shards;
-    }
-
-    /** Returns the account of the filters that the dispatcher holds for the shards of other nodes. */
-    public StateMemory.Account filters() {
-        return filters;
     }
 
     /** Reads the pool's free bytes for the methods below, which are called for each message. */
@@ -55,7 +51,8 @@ public final class MqttMemory {
 
     /** Returns the size that each cache may have now. */
     public long cacheBytes() {
-        return Math.min(limits.cacheBytes(), Math.max(CACHE_BYTES_MIN, freeBytes / 4));
+        return Math.min(
+                limits.cacheBytes(), Math.max(CACHE_BYTES_MIN, Math.min(limits.cacheBytes(), freeBytes / 4) / loops));
     }
 
     /** Returns the limit for one part of a decompressed batch. It ignores the free memory, so that all subscribers receive the same records. */

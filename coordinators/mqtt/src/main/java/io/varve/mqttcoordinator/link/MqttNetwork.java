@@ -6,8 +6,8 @@ import io.varve.proto.internal.v1.MqttFrame;
 /** Carries frames to the cores of other nodes. */
 public interface MqttNetwork {
     /**
-     * Sends a frame without blocking. It is called on the cores' loop. The network may lose any frame, such as when its bounded
-     * queue is full, and the cores recover. It must not duplicate frames, and it keeps their order except across a reconnection.
+     * Sends a frame without blocking. Several loops call it at once. The network may lose any frame, such as when its bounded
+     * queue is full, and the cores recover. It must not duplicate frames, and it keeps the order of each loop's frames except across a reconnection.
      */
     void send(int nodeId, MqttFrame frame);
 

@@ -3,7 +3,7 @@ package io.varve.mqttcoordinator.link;
 
 import io.varve.proto.v1.MqttMessage;
 
-/** Receives what the cores count (M11), on their loop. */
+/** Receives what the cores count (M11), on any of their loops. */
 public interface MqttObserver {
     MqttObserver NONE = new MqttObserver() {};
 

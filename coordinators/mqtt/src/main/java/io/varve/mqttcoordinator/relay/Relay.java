@@ -15,30 +15,31 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Connects the sockets of this node to their shards, with one channel per shard. <i>Confined to the loop</i>, except for {@link #open}. */
-public final class Relay implements DeviceGateway {
+/** Connects the sockets of this node to the shards of one loop, wherever they are led, with one channel per shard. <i>Confined to the loop</i>, except for {@link #open}. */
+public final class Relay {
+    /** The shard of a connection while the state topic does not exist. */
+    public static final int NO_SHARD = -1;
+
     private final Cores cores;
     private final Map<Integer, RelayChannel> channels = new TreeMap<>();
-    private long lastNumber;
 
     public Relay(Cores cores) {
         this.cores = cores;
     }
 
-    @Override
-    public DeviceConnection open(AttachConnection connect, Consumer<List<ToDevice>> device) {
+    /** See {@link DeviceGateway#open}. No other connection of this process has the number. */
+    public DeviceConnection open(int shard, long number, AttachConnection connect, Consumer<List<ToDevice>> device) {
         Handle handle = new Handle();
         cores.loop().post(() -> {
-            if (cores.view().shards().isEmpty()) {
+            if (shard == NO_SHARD) {
                 device.accept(List.of(new ToDevice.Closed(
                         ReasonCodes.SERVER_UNAVAILABLE, "the topic __mqtt_state does not exist yet")));
                 return;
             }
-            RelayChannel channel = channels.computeIfAbsent(
-                    cores.view().shardOf(connect.getClientId()), shard -> new RelayChannel(cores, shard));
-            RelayedConnection connection = new RelayedConnection(cores, channel, ++lastNumber, connect, device);
+            RelayChannel channel = channels.computeIfAbsent(shard, _ -> new RelayChannel(cores, shard));
+            RelayedConnection connection = new RelayedConnection(cores, channel, number, connect, device);
             handle.connection = connection;
-            channel.connections.put(lastNumber, connection);
+            channel.connections.put(number, connection);
             if (channel.isOpen()) {
                 connection.attach();
             }

@@ -43,7 +43,7 @@ final class Backlogs {
         boolean offline = session.attachment == null && session.group == null;
         boolean nodeIsFull = (offline || size >= SessionRecords.STORED_PENDING_MAX)
                 && (shard.cores.memory().isFull()
-                        || shard.nodeSum(one -> one.pendingOffsets)
+                        || shard.host.nodeSum(NodeQuantity.PENDING_OFFSETS)
                                 >= shard.cores.limits().pendingOffsets());
         return nodeIsFull ? 0 : PENDING_MAX - size;
     }

@@ -105,7 +105,7 @@ final class Connections {
         if (!isNew && willBytes <= RETURNING_WILL_BYTES) {
             return null;
         }
-        if (isNew && shard.nodeSum(one -> one.sessions.size()) > limits.sessions()) {
+        if (isNew && shard.host.nodeSum(NodeQuantity.SESSIONS) > limits.sessions()) {
             return "the coordinator has reached its limit of " + limits.sessions() + " sessions";
         }
         if (attach.hasWill() && shard.isFull(0)) {

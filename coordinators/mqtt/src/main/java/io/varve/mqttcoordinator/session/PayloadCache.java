@@ -8,7 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The messages that sessions have yet to send, for all shards of a node. A message that was evicted is fetched from the log. */
+/** The messages that sessions have yet to send, for all shards of a loop. A message that was evicted is fetched from the log. */
 public final class PayloadCache {
     private static final int ENTRY_BYTES = 100;
 

@@ -115,7 +115,8 @@ final class Publishes {
         if (message.getQos() == 2 && !hasRoomForIntent(session)) {
             why = "its session has " + session.intents.size() + " unreleased messages of QoS 2, and the limit is "
                     + INTENTS_MAX + ", or less while memory is short";
-        } else if (shard.nodeSum(one -> one.appendBytes) >= shard.cores.memory().appendBytes()) {
+        } else if (shard.host.nodeSum(NodeQuantity.APPEND_BYTES)
+                >= shard.cores.memory().appendBytes()) {
             why = "the messages that wait to be appended have reached the limit of "
                     + Sizes.of(shard.cores.memory().appendBytes());
         } else {
@@ -131,7 +132,7 @@ final class Publishes {
                 || (session.intents.size() < INTENTS_MAX
                         && (session.intents.size() < INTENTS_IF_FULL
                                 || !shard.cores.memory().isFull())
-                        && shard.nodeSum(one -> one.intents) * HeapSizes.INTENT_BYTES
+                        && shard.host.nodeSum(NodeQuantity.INTENTS) * HeapSizes.INTENT_BYTES
                                 < shard.cores.limits().sessionBytes() / 2);
     }
 

@@ -85,11 +85,11 @@ final class RetainedQuota {
             return null;
         }
         MqttLimits limits = shard.cores.limits();
-        if (stored == null && shard.nodeSum(one -> one.retained.quota.names) >= limits.retainedMessages()) {
+        if (stored == null && shard.host.nodeSum(NodeQuantity.RETAINED_NAMES) >= limits.retainedMessages()) {
             return describe("mqtt.max.retained.messages, which is " + limits.retainedMessages());
         }
         long bytesMax = limits.retainedBytes() + (stored == null ? 0 : limits.retainedBytes() / OVERDRAFT_DIVISOR);
-        if (shard.nodeSum(one -> one.retained.quota.bytes) + addedBytes > bytesMax) {
+        if (shard.host.nodeSum(NodeQuantity.RETAINED_BYTES) + addedBytes > bytesMax) {
             return describe("mqtt.max.retained.bytes, which is " + Sizes.exact(limits.retainedBytes()));
         }
         return stored != null || shard.admit(HeapSizes.RETAINED_BYTES + messageBytes)

@@ -88,7 +88,7 @@ record SessionCopies(Shard shard) {
                 - session.countedBytes;
         shard.writer.changed(session);
         if (isNew
-                && shard.nodeSum(one -> one.sessions.size())
+                && shard.host.nodeSum(NodeQuantity.SESSIONS)
                         > shard.cores.limits().sessions()) {
             return "its node has reached mqtt.max.sessions, which is "
                     + shard.cores.limits().sessions();

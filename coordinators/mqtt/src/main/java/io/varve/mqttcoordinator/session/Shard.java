@@ -31,7 +31,6 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,7 +65,7 @@ public final class Shard implements StateMachine {
     long appendBytes;
     long pendingOffsets;
     long intents;
-    private long sessionBytes;
+    long sessionBytes;
     private long deliveryBytes;
     private boolean active;
 
@@ -290,16 +289,8 @@ public final class Shard implements StateMachine {
 
     /** M11: returns whether the node's subscriptions and wills have used up their heap. */
     boolean isFull(long uncountedBytes) {
-        return nodeSum(one -> one.sessionBytes + one.wills.heapBytes) + uncountedBytes
+        return host.nodeSum(NodeQuantity.SESSION_BYTES) + uncountedBytes
                 >= cores.limits().sessionBytes();
-    }
-
-    long nodeSum(ToLongFunction<Shard> quantity) {
-        long sum = 0;
-        for (Shard one : host.shards()) {
-            sum += quantity.applyAsLong(one);
-        }
-        return sum;
     }
 
     boolean isExpired(MqttMessage message) {

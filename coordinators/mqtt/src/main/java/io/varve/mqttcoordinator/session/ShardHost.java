@@ -4,7 +4,6 @@ package io.varve.mqttcoordinator.session;
 import io.varve.coordinator.core.Entry;
 import io.varve.mqttcoordinator.dispatch.DataLogs;
 import io.varve.mqttcoordinator.link.Cores;
-import java.util.Collection;
 import java.util.List;
 
 /** What a shard needs of its node. */
@@ -15,8 +14,8 @@ public interface ShardHost {
 
     PayloadCache payloads();
 
-    /** Returns the shards that are loaded on this node. The node's limits apply to their sum. */
-    Collection<Shard> shards();
+    /** Returns the sum over all shards that are loaded on this node. */
+    long nodeSum(NodeQuantity quantity);
 
     /** The shard has loaded. Returns its leader epoch. */
     int begun(Shard shard);

@@ -4,6 +4,7 @@ package io.varve.mqttcoordinator.dispatch;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.coordinator.core.CoordinatorMemory;
 import io.varve.memory.StateMemory;
 import io.varve.mqttcoordinator.link.MqttLimits;
 import io.varve.mqttcoordinator.link.MqttMemory;
@@ -141,7 +142,8 @@ class PageTest {
     }
 
     private Page parse(long offset, long stateMib) {
-        var memory = new MqttMemory(new StateMemory(stateMib << 20), MqttLimits.DEFAULT);
+        var memory =
+                new MqttMemory(new StateMemory(stateMib << 20), MqttLimits.DEFAULT, CoordinatorMemory.unbounded(), 1);
         return Page.messages(0, offset, ROUTES, MqttView.EMPTY.recordBytes(), memory.expandedBatchBytes())
                 .parse(log.duplicate().flip(), endOffset);
     }

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.queue.core;
 
+import io.varve.memory.SharedSum;
 import io.varve.memory.StateMemory;
 import io.varve.memory.StateShare;
 import io.varve.record.Sizes;
 
 /**
- * Bounds the unfinished runs of all cores on a node, by their own limit and by what is free in the node's pool (Q9). <i>Confined to the queue
- * loop</i>, except for {@link #pool} and {@link #admitWorker}.
+ * Bounds the unfinished runs of all cores on a node, by their own limit and by what is free in the node's pool (Q9). <i>Confined to one queue
+ * loop</i>, except for {@link #forAnotherLoop}, {@link #pool} and {@link #admitWorker}.
  */
 public final class PendingBudget {
     /** The heap that one run occupies, with its entries in two trees. */
@@ -25,19 +26,30 @@ public final class PendingBudget {
     private final long maxRuns;
     private final StateMemory pool;
     private final long overdraftBytes;
-    private long runs;
+    private final SharedSum nodeRuns;
+    private long ownRuns;
     private long runsThatFit;
     private boolean isRefusalCounted;
 
     public PendingBudget(long maxBytes, StateMemory pool) {
-        this.maxRuns = maxBytes / RUN_BYTES;
+        this(maxBytes / RUN_BYTES, pool, new SharedSum());
+    }
+
+    private PendingBudget(long maxRuns, StateMemory pool, SharedSum nodeRuns) {
+        this.maxRuns = maxRuns;
+        this.nodeRuns = nodeRuns;
         this.pool = pool;
         this.overdraftBytes = pool.limitBytes() / OVERDRAFT_DIVISOR;
         refresh();
     }
 
+    /** Returns the same budget for the cores of another loop. */
+    public PendingBudget forAnotherLoop() {
+        return new PendingBudget(maxRuns, pool, nodeRuns.newPart());
+    }
+
     public long usedBytes() {
-        return runs * RUN_BYTES;
+        return nodeRuns.set(ownRuns) * RUN_BYTES;
     }
 
     public StateMemory pool() {
@@ -46,6 +58,7 @@ public final class PendingBudget {
 
     /** Reads how much room the pool has. The caller must have charged all runs to it. */
     public void refresh() {
+        long runs = nodeRuns.set(ownRuns);
         runsThatFit = runs + pool.freeBytes(StateShare.QUEUES) / RUN_BYTES;
         isRefusalCounted &= runs >= runsThatFit;
     }
@@ -57,6 +70,7 @@ public final class PendingBudget {
 
     /** Returns whether a core with this many runs must stop reading. */
     boolean stops(int coreRuns) {
+        long runs = nodeRuns.set(ownRuns);
         boolean isOverdrawn = runs - runsThatFit >= overdraftBytes / RUN_BYTES;
         if (coreRuns < (isOverdrawn ? OVERDRAWN_RUNS : GUARANTEED_RUNS)) {
             return false;
@@ -70,12 +84,12 @@ public final class PendingBudget {
 
     /** Names the bound at which cores stop, for an error message. */
     String describeBound() {
-        return runs >= maxRuns
+        return nodeRuns.set(ownRuns) >= maxRuns
                 ? "its node's queue.pending.bytes is used up"
                 : pool.describeFull(StateShare.QUEUES, Sizes::of);
     }
 
     void add(int change) {
-        runs += change;
+        ownRuns += change;
     }
 }

@@ -4,6 +4,7 @@ package io.varve.queue.leader;
 import io.varve.coordinator.core.CoordinatorException;
 import io.varve.coordinator.core.Reply;
 import io.varve.loop.Loop;
+import io.varve.memory.SharedSum;
 import io.varve.memory.StateShare;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
@@ -28,10 +29,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cores that a node has open. It opens one for the first worker (Q2), and ends the turn only for those that had an event or are due. A core that
+ * The open cores of one loop. It opens one for the first worker (Q2), and ends the turn only for those that had an event or are due. A core that
  * was fenced, or whose leader epoch or mode has changed, is replaced without its workers noticing more than the end of their locks (Q8).
  *
- * <p><i>Confined to the queue loop</i>, except for the constructor and {@link #session}.
+ * <p><i>Confined to the queue loop</i>, except for the constructor, {@link #forAnotherLoop} and {@link #session}.
  */
 public final class LeaderCores {
     /** The heap of a core without runs, with its port and its reader. */
@@ -59,14 +60,37 @@ public final class LeaderCores {
             Comparator.<PendingFetch>comparingLong(fetch -> fetch.wakeMillis).thenComparingLong(fetch -> fetch.number));
     private long wakeUpMillis = NEVER;
     private long numbers;
-    private int attachments;
+    private final SharedSum nodeCores;
+    private final SharedSum attachments;
     private @Nullable Error shutdown;
 
     public LeaderCores(Loop loop, LeaderHost host, PendingBudget budget, Limits limits) {
+        this(loop, host, budget, limits, new SharedSum(), new SharedSum());
+    }
+
+    private LeaderCores(
+            Loop loop,
+            LeaderHost host,
+            PendingBudget budget,
+            Limits limits,
+            SharedSum nodeCores,
+            SharedSum attachments) {
+        this.nodeCores = nodeCores;
+        this.attachments = attachments;
         this.loop = loop;
         this.host = host;
         this.budget = budget;
         this.limits = limits;
+    }
+
+    /** Returns the table of another loop, which shares this one's budget and limits. */
+    public LeaderCores forAnotherLoop(Loop other) {
+        return new LeaderCores(
+                other, host, budget.forAnotherLoop(), limits, nodeCores.newPart(), attachments.newPart());
+    }
+
+    public Loop loop() {
+        return loop;
     }
 
     /** Creates the session of one worker. It costs nothing until it attaches. */
@@ -251,11 +275,12 @@ public final class LeaderCores {
         OpenCore core = cores.get(partition);
         if (core == null) {
             Leadership leadership = leadership(partition);
-            requireRoom(leadership.name(), "open partitions of queues", cores.size(), limits.cores());
+            requireRoom(leadership.name(), "open partitions of queues", nodeCores.total(), limits.cores());
             requireMemory(leadership.name(), CORE_BYTES);
             core = new OpenCore(this, nextNumber(), partition, leadership);
             core.start();
             cores.put(partition, core);
+            nodeCores.set(cores.size());
             touch(core);
         }
         return core;
@@ -263,15 +288,15 @@ public final class LeaderCores {
 
     /** @throws CoordinatorException if the core cannot be opened here, or the node has too many attachments */
     Attachment attach(WorkerSession session, QueuePartition partition) {
-        requireRoom("queue " + partition.queue(), "attachments of workers", attachments, limits.attachments());
+        requireRoom("queue " + partition.queue(), "attachments of workers", attachments.total(), limits.attachments());
         requireMemory("queue " + partition.queue(), ATTACHMENT_BYTES);
         Attachment attachment = new Attachment(session, open(partition));
-        attachments++;
+        attachments.add(1);
         return attachment;
     }
 
     void detached() {
-        attachments--;
+        attachments.add(-1);
     }
 
     private void requireMemory(String subject, int bytes) {
@@ -285,7 +310,7 @@ public final class LeaderCores {
         }
     }
 
-    private static void requireRoom(String subject, String what, int count, int limit) {
+    private static void requireRoom(String subject, String what, long count, int limit) {
         if (count >= limit) {
             throw new CoordinatorException(ErrorReasons.error(
                     ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED,
@@ -363,6 +388,7 @@ public final class LeaderCores {
             return List.of();
         }
         cores.remove(core.partition());
+        nodeCores.set(cores.size());
         touched.remove(core);
         sleeping.remove(core);
         core.close(why);

@@ -7,7 +7,7 @@ import io.varve.queue.core.QueuePartition;
 import io.varve.queue.core.QueuePort;
 import io.varve.queue.core.QueueSettings;
 
-/** What {@link LeaderCores} needs of its node. All methods are called on the queue loop, and none may block. */
+/** What {@link LeaderCores} needs of its node. All methods are called on the loop of the queue, and none may block. */
 public interface LeaderHost {
     /**
      * What the metadata says about a partition that this node leads.

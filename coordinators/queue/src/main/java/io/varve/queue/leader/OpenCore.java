@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.queue.leader;
 
+import io.varve.loop.Loop;
 import io.varve.memory.StateMemory;
 import io.varve.memory.StateShare;
 import io.varve.proto.v1.Error;
@@ -55,6 +56,10 @@ public final class OpenCore {
         if (!isClosed && bytes != account.heldBytes()) {
             account.set(bytes);
         }
+    }
+
+    public Loop loop() {
+        return table.loop;
     }
 
     public QueuePartition partition() {

@@ -79,6 +79,23 @@ class DelayAndOrderTest extends CoreFixture {
     }
 
     @Test
+    void shouldCountTheRunsOfOtherLoopsTowardsTheNodesBudget() {
+        mode = DELAYS;
+        start();
+        PendingBudget other = new PendingBudget(1_500L * PendingBudget.RUN_BYTES, StateMemory.unbounded());
+        queue.budget = other.forAnotherLoop();
+        other.add(300);
+        other.refresh();
+        queue.appendDelayed(LongStream.range(1_000, 3_000).toArray());
+
+        failOver().take(1);
+
+        assertThat(queue.core.status().endOffset()).isEqualTo(1_200);
+        other.add(-300);
+        other.refresh();
+    }
+
+    @Test
     void shouldStopReadingWhileOtherStateFillsTheNodesMemory() {
         mode = DELAYS;
         start();

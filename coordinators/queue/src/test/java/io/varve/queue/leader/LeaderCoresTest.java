@@ -9,11 +9,13 @@ import static io.varve.queue.core.Ack.Action.ACCEPT;
 import static io.varve.queue.core.Ack.Action.RELEASE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.varve.coordinator.ManualLoop;
 import io.varve.coordinator.core.Reply;
 import io.varve.memory.StateMemory;
 import io.varve.memory.StateShare;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
+import io.varve.proto.v1.ErrorReason;
 import io.varve.queue.core.PendingBudget;
 import io.varve.queue.core.QueueCore.Departure;
 import java.util.ArrayList;
@@ -157,6 +159,19 @@ class LeaderCoresTest {
         leader.run(() -> first.session.close(Departure.RETURNED));
 
         assertThat(new TestClient(leader, 0, 1).detached).isEmpty();
+    }
+
+    @Test
+    void shouldCountTheCoresOfAllLoopsTowardsTheNodesLimit() {
+        var unused = new TestClient(leader, 0, 1);
+        List<ErrorReason> refusals = new ArrayList<>();
+
+        leader.cores
+                .forAnotherLoop(new ManualLoop())
+                .redrive(
+                        leader.log(2).key, List.of(0L), Reply.of(gone -> {}, error -> refusals.add(error.getReason())));
+
+        assertThat(refusals).containsExactly(ErrorReason.ERROR_REASON_THROTTLING_QUOTA_EXCEEDED);
     }
 
     @Test

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.coordinator.core;
 
+import io.varve.memory.SharedSum;
 import io.varve.memory.StateMemory;
 import io.varve.memory.StateShare;
 import io.varve.proto.ErrorReasons;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * the other shards are, so it assumes that they are like those that it leads, and reserves the difference. The factor is at most the replication
  * factor, so that a node that leads one large shard for a moment does not take the memory of every other share.
  *
- * <p><i>Confined to the coordinator's loop.</i>
+ * <p><i>Confined to one of the coordinator's loops</i>, whose shards it charges.
  */
 public final class CoordinatorMemory {
     private static final int OVERDRAFT_DIVISOR = 64;
@@ -31,10 +32,18 @@ public final class CoordinatorMemory {
     private final StateShare share;
     private final StateMemory.Account reserve;
     private final Map<String, Led> led = new LinkedHashMap<>();
+    private final SharedSum ledShards;
+    private final SharedSum unloadedBytes;
     private int hostedShards;
     private int replicationFactor = 1;
 
     public CoordinatorMemory(StateMemory pool, StateShare share) {
+        this(pool, share, new SharedSum(), new SharedSum());
+    }
+
+    private CoordinatorMemory(StateMemory pool, StateShare share, SharedSum ledShards, SharedSum unloadedBytes) {
+        this.ledShards = ledShards;
+        this.unloadedBytes = unloadedBytes;
         this.pool = pool;
         this.share = share;
         this.reserve = pool.open(share, "failover reserve");
@@ -90,6 +99,11 @@ public final class CoordinatorMemory {
 
     // ---- for the runtime
 
+    /** Returns the instance for another loop of the same coordinator. Any thread. */
+    public CoordinatorMemory forAnotherLoop() {
+        return new CoordinatorMemory(pool, share, ledShards.newPart(), unloadedBytes.newPart());
+    }
+
     /** Starts to charge a shard that this node leads, or releases its charge if {@code heapBytes} is null. */
     public void track(String shard, @Nullable LongSupplier heapBytes) {
         Led before =
@@ -97,6 +111,7 @@ public final class CoordinatorMemory {
         if (before != null) {
             before.account().close();
         }
+        ledShards.set(led.size());
     }
 
     /** Sets how many shards have a replica on this node, and how many replicas a shard has. */
@@ -123,10 +138,15 @@ public final class CoordinatorMemory {
         }
     }
 
+    /** Sets how much this loop's shards have yet to load. */
+    public void loading(long remainingBytes) {
+        unloadedBytes.set(remainingBytes);
+    }
+
     /** See {@link StateMemory#mayLoad}. */
-    public boolean mayLoad(long remainingBytes) {
+    public boolean mayLoad() {
         update();
-        return pool.mayLoad(remainingBytes);
+        return pool.mayLoad(unloadedBytes.total());
     }
 
     private static void charge(StateMemory.Account account, long bytes) {
@@ -136,8 +156,9 @@ public final class CoordinatorMemory {
     }
 
     private long withReserve(long bytes) {
-        return led.isEmpty() || hostedShards <= led.size()
+        long shards = ledShards.total();
+        return shards == 0 || hostedShards <= shards
                 ? bytes
-                : Math.min(bytes * hostedShards / led.size(), bytes * replicationFactor);
+                : Math.min(bytes * hostedShards / shards, bytes * replicationFactor);
     }
 }

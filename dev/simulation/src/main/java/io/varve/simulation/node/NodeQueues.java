@@ -94,13 +94,13 @@ final class NodeQueues implements LeaderHost {
                 node.replicas()::heard,
                 partition -> new CompactedStateLog(node, partition, random));
         this.cores = new LeaderCores(
-                coordinator.loop(),
+                coordinator.loops().getFirst(),
                 this,
                 new PendingBudget(PENDING_BYTES, coordinator.pool()),
                 LeaderCores.Limits.DEFAULT);
         this.controller = controller;
         this.holds = new QueueHolds(node::image, this::positions, controller, Runnable::run);
-        coordinator.onEndOfTurn(() -> {
+        coordinator.onEndOfTurn(0, () -> {
             var unused = now();
             cores.endOfTurn();
         });
@@ -111,7 +111,7 @@ final class NodeQueues implements LeaderHost {
     }
 
     Loop loop() {
-        return coordinator.loop();
+        return coordinator.loops().getFirst();
     }
 
     QueueEvents events() {
