@@ -20,6 +20,7 @@ import java.util.concurrent.locks.LockSupport;
 /**
  * The queue workloads of dev/bench/peer. Every system gets the same records, workers and checks; only the
  * {@link QueueDriver} differs. A run without time limits fails unless every record is processed. The result is one JSON object.
+ * Several queues, separated by commas, run at once, and each has its own result.
  *
  * <pre>
  * QueueLoad drain|paced|delayed varve|kafka|rabbit SERVERS QUEUE NODE-PIDS NAME=NUMBER...
@@ -77,9 +78,9 @@ final class QueueLoad {
         }
     }
 
-    private QueueLoad(String[] args) {
+    private QueueLoad(String[] args, String queue) {
         driver = args[1].equals("rabbit") ? new RabbitDriver(args[2]) : Driver.open(args[1], args[2]);
-        topic = args[3];
+        topic = queue;
         nodes = Nodes.of(Arrays.stream(args[4].split(",")));
         options = Options.parse(args, 5);
         warmUp = options.number("warmup");
@@ -96,7 +97,14 @@ final class QueueLoad {
     }
 
     public static void main(String[] args) {
-        Program.run(() -> new QueueLoad(args).run(args[0]));
+        Program.run(() -> {
+            List<Thread> queues = Arrays.stream(args[3].split(","))
+                    .map(queue -> Program.spawn(() -> new QueueLoad(args, queue).run(args[0])))
+                    .toList();
+            for (Thread queue : queues) {
+                queue.join();
+            }
+        });
     }
 
     private void run(String workload) throws Exception {
