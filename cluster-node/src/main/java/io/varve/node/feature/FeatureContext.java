@@ -63,7 +63,10 @@ public interface FeatureContext {
     /** Returns the heap that stored state is charged to. */
     StateMemory memory();
 
-    /** Creates loops on their own threads, {@code coordinator.loops} for a coordinator. If one gets stuck, other nodes take over this node's partitions (P64). */
+    /**
+     * Creates loops on their own threads, {@code coordinator.loops} of them for a coordinator. If one gets stuck, other nodes take over this
+     * node's partitions (P64).
+     */
     Loop.Factory loops();
 
     /** Returns the threads for work that must stay off the loops. */

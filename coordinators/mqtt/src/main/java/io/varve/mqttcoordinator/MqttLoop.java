@@ -38,7 +38,10 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/** The shards of one loop with their relay, and the dispatcher of that loop's data partitions. <i>Confined to the loop</i>, except for its runtime and relay. */
+/**
+ * The shards of one loop with their relay, and the dispatcher of that loop's data partitions. <i>Confined to the loop</i>, except for its
+ * runtime and {@link Relay#open}.
+ */
 final class MqttLoop {
     private static final long TICK_NANOS = 100_000_000;
     private static final NodeQuantity[] QUANTITIES = NodeQuantity.values();

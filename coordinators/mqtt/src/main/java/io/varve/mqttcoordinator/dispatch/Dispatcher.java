@@ -21,7 +21,10 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Serves the shards of all nodes from one loop's part of the data partitions that this node leads. It keeps nothing that a shard cannot send again. <i>Confined to the loop.</i> */
+/**
+ * Serves the shards of all nodes from one loop's part of the data partitions that this node leads.
+ * It keeps nothing that a shard cannot send again. <i>Confined to the loop.</i>
+ */
 public final class Dispatcher {
     private static final int RESPONSE_BYTES = 256 << 10;
     private static final int RESPONSE_MESSAGES = 1000;

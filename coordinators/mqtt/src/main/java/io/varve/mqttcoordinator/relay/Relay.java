@@ -15,7 +15,10 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Connects the sockets of this node to the shards of one loop, wherever they are led, with one channel per shard. <i>Confined to the loop</i>, except for {@link #open}. */
+/**
+ * Connects the sockets of this node to the shards of one loop, wherever they are led, with one channel per shard.
+ * <i>Confined to the loop</i>, except for {@link #open}.
+ */
 public final class Relay {
     /** The shard of a connection while the state topic does not exist. */
     public static final int NO_SHARD = -1;

@@ -2,6 +2,7 @@
 package io.varve.simulation.node;
 
 import io.varve.broker.coordinator.InternalTopic;
+import io.varve.coordinator.CoordinatorLoops;
 import io.varve.group.GroupCoordinator;
 import io.varve.loop.Loop;
 import io.varve.metadata.image.MetadataImage;
@@ -42,6 +43,11 @@ final class NodeGroups {
         this.topic = new InternalTopic(
                 coordinator.runtime(), node.nodeId(), image, partition -> new ToldGroupLog(node, partition));
         topics.add(topic);
+    }
+
+    /** Gives node 2 a loop for each shard of a coordinator, like a large machine. */
+    static Loop.Factory divided(Loop.Factory loops, int nodeId) {
+        return loops.withParallelism(nodeId == 2 ? CoordinatorLoops.LOOPS_MAX : 1);
     }
 
     NodeServices node() {

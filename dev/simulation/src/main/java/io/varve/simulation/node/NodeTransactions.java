@@ -72,7 +72,7 @@ final class NodeTransactions {
                 shard -> LocalTransactions.uncleanEpoch(replicas.heard(), shard),
                 new MarkerRoutes(replicas::heard, peers, markers),
                 TransactionObserver.NONE,
-                loops,
+                NodeGroups.divided(loops, node.nodeId()),
                 (doing, cause) -> node.events().groups().threw(node.nodeId(), doing, cause));
         InternalTopic topic = new InternalTopic(
                 coordinator.runtime(),

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.node;
 
-import io.varve.coordinator.CoordinatorLoops;
 import io.varve.loop.Ages;
 import io.varve.loop.Loop;
 import io.varve.metadata.DiskSpace;
@@ -167,13 +166,13 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
     /** Begins to work. */
     void start() {
         if (world.plan().shape().transactions() || CutTraffic.isIn(world.plan())) {
-            groups.attach(new NodeTransactions(host, world, this, front, coordinatorLoops()));
+            groups.attach(new NodeTransactions(host, world, this, front, this::openLoop));
         }
         if (world.plan().shape().queues()) {
             groups.attach(new NodeQueues(host, world, this, front, control.controller(), this::openLoop));
         }
         if (world.plan().shape().mqtt()) {
-            groups.attach(new SimMqtt(host, world, this, coordinatorLoops()));
+            groups.attach(new SimMqtt(host, world, this, this::openLoop));
         }
         if (world.plan().shape().mirroring()) {
             groups.attach(new NodeLinks(host, world, this, control, this::openLoop));
@@ -229,12 +228,6 @@ final class RunningNode implements NodeServices, BrokerSession.Owner, PushDepend
     Partition partition(LogId id) {
         HostedReplica found = replicas.find(id);
         return found == null ? null : found.partition();
-    }
-
-    /** Node 2 has a loop for each shard, like a large machine. */
-    private Loop.Factory coordinatorLoops() {
-        Loop.Factory factory = this::openLoop;
-        return factory.withParallelism(nodeId() == 2 ? CoordinatorLoops.LOOPS_MAX : 1);
     }
 
     /** What is thrown ends the run: nothing here may fail. */

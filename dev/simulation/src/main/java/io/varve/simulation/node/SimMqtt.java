@@ -74,7 +74,7 @@ final class SimMqtt {
                 LIMITS,
                 MemorySqueeze.pool(host, StateShare.MQTT),
                 new MqttNode.Ports(new SimMqttNetwork(world, node, random), logs, checks),
-                loops,
+                NodeGroups.divided(loops, node.nodeId()),
                 this::failed);
         this.mqtt = new NodeMqtt(
                 cores,
