@@ -26,7 +26,6 @@ import io.varve.proto.v1.SchemaVersion;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -66,11 +65,7 @@ final class RegistryCopy {
         List<SchemaVersion> versions = source.read(listed);
         List<String> subjects =
                 versions.stream().map(SchemaVersion::getSubject).distinct().toList();
-        Map<String, SchemaConfig> configs = new LinkedHashMap<>(Map.of("", source.config("")));
-        for (String subject : subjects) {
-            progress.show("reading config " + configs.size() + " of " + subjects.size());
-            configs.put(subject, source.config(subject));
-        }
+        Map<String, SchemaConfig> configs = source.configs(subjects);
         List<SchemaVersion> missing = existing == 0 ? versions : missing(versions);
         SchemaVersion placeholder = placeholder(source.deletedMaxId(versions));
         boolean isLeftOver = placeholder.getId() > 0 && stored(placeholder) != null;

@@ -20,19 +20,23 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.Iterator;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** Reads JSON from another registry. It follows no redirect, so the credentials reach only the given address. Confined to one thread. */
+/** Reads JSON from another registry. It follows no redirect, so the credentials reach only the given address. Thread-safe. */
 final class SourceHttp {
     private static final int MAX_RESPONSE_BYTES = 16 << 20;
     private static final int ATTEMPTS = 4;
+    private static final int REQUESTS_IN_FLIGHT = 8;
     private static final Set<Integer> BUSY = Set.of(429, 502, 503, 504);
     private static final String CHECK_URL = "check that the URL is that of a running schema registry";
 
@@ -85,6 +89,18 @@ final class SourceHttp {
                 "the source is not an HTTP URL with a valid host name", "write it as in http://old-registry:8081");
     }
 
+    /** Returns the responses in the order of the paths, and requests a few ahead. */
+    Iterator<JsonNode> getAll(Stream<String> paths) {
+        return paths.gather(Gatherers.mapConcurrent(REQUESTS_IN_FLIGHT, path -> {
+                    try {
+                        return get(path);
+                    } catch (InterruptedException e) { // Another request has failed.
+                        throw new CompletionException(e);
+                    }
+                }))
+                .iterator();
+    }
+
     /** Returns a missing node for the status 404. */
     JsonNode get(String path) throws InterruptedException {
         Map.Entry<Integer, byte[]> response = fetch(path);
@@ -128,7 +144,8 @@ final class SourceHttp {
     private Map.Entry<Integer, byte[]> fetch(String path) throws InterruptedException {
         try {
             return http.sendAsync(
-                            request.uri(URI.create(address + path)).build(), HttpResponse.BodyHandlers.ofInputStream())
+                            request.copy().uri(URI.create(address + path)).build(),
+                            HttpResponse.BodyHandlers.ofInputStream())
                     .thenApplyAsync(response -> {
                         try (InputStream body = response.body()) {
                             return Map.entry(response.statusCode(), body.readNBytes(MAX_RESPONSE_BYTES + 1));

@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -20,10 +21,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** The content of another registry, read through Confluent's REST API. Confined to one thread. */
 final class SourceRegistry {
     private static final long SKIPPED_IDS = 10_000;
+    private static final String DELETED = "?deleted=true";
+    private static final String SUBJECTS = "/subjects" + DELETED;
 
     private final SourceHttp http;
     private final ProgressLine progress;
@@ -42,38 +46,49 @@ final class SourceRegistry {
     /** Lists all versions, each with whether it is soft-deleted. Not every registry says so in the version itself. */
     Map<VersionName, Boolean> list() throws InterruptedException {
         Map<VersionName, Boolean> all = new LinkedHashMap<>();
-        JsonNode subjects = array("/subjects?deleted=true", false);
-        int done = 0;
-        for (JsonNode name : subjects) {
-            progress.show("listing subject " + ++done + " of " + subjects.size() + " at the source");
-            String subject = name.asText();
-            if (subject.startsWith(":.")) {
-                warnings.add("subject " + subject + " is not copied, because contexts are not supported");
-                continue;
+        List<String> subjects = new ArrayList<>();
+        for (JsonNode name : array(SUBJECTS, http.get(SUBJECTS))) {
+            if (name.asText().startsWith(":.")) {
+                warnings.add("subject " + name.asText() + " is not copied, because contexts are not supported");
+            } else {
+                subjects.add(name.asText());
             }
-            String path = "/subjects/" + escape(subject) + "/versions";
-            array(path + "?deleted=true", false)
+        }
+        Iterator<JsonNode> lists = http.getAll(
+                subjects.stream().map(SourceRegistry::versions).flatMap(path -> Stream.of(path + DELETED, path)));
+        int done = 0;
+        for (String subject : subjects) {
+            progress.show("listing subject " + ++done + " of " + subjects.size() + " at the source");
+            array(versions(subject) + DELETED, lists.next())
                     .forEach(number -> all.put(new VersionName(subject, number.asInt()), true));
-            array(path, true).forEach(number -> all.put(new VersionName(subject, number.asInt()), false));
+            JsonNode live = lists.next();
+            if (!live.isMissingNode()) {
+                array(versions(subject), live)
+                        .forEach(number -> all.put(new VersionName(subject, number.asInt()), false));
+            }
         }
         return all;
     }
 
     /** Returns the listed versions, each after those that it refers to. */
-    List<SchemaVersion> read(Map<VersionName, Boolean> listed) throws InterruptedException {
-        Map<VersionName, Boolean> unread = new LinkedHashMap<>(listed);
+    List<SchemaVersion> read(Map<VersionName, Boolean> listed) {
+        Map<VersionName, SchemaVersion> unordered = new LinkedHashMap<>();
+        Iterator<JsonNode> responses = http.getAll(listed.keySet().stream().map(SourceRegistry::path));
+        listed.forEach((name, deleted) -> {
+            progress.show("reading version " + (unordered.size() + 1) + " of " + listed.size());
+            unordered.put(name, version(name, deleted, responses.next()));
+        });
         Deque<SchemaVersion> waiting = new ArrayDeque<>();
         List<SchemaVersion> ordered = new ArrayList<>();
         while (ordered.size() < listed.size()) {
             Optional<VersionName> next = waiting.isEmpty()
-                    ? unread.keySet().stream().findFirst()
+                    ? unordered.keySet().stream().findFirst()
                     : waiting.getFirst().getSchema().getReferencesList().stream()
                             .map(VersionName::of)
-                            .filter(unread::containsKey)
+                            .filter(unordered::containsKey)
                             .findFirst();
             if (next.isPresent()) {
-                progress.show("reading version " + (ordered.size() + 1) + " of " + listed.size());
-                waiting.push(version(next.get(), Objects.requireNonNull(unread.remove(next.get()))));
+                waiting.push(Objects.requireNonNull(unordered.remove(next.get())));
             } else {
                 ordered.add(waiting.pop());
             }
@@ -81,13 +96,11 @@ final class SourceRegistry {
         return ordered;
     }
 
-    private SchemaVersion version(VersionName name, boolean deleted) throws InterruptedException {
-        String path = "/subjects/" + escape(name.subject()) + "/versions/" + name.version() + "?deleted=true";
-        JsonNode found = http.get(path);
+    private SchemaVersion version(VersionName name, boolean deleted, JsonNode found) {
         if (name.version() < 1
                 || !found.path("id").isInt()
                 || !found.path("schema").isTextual()) {
-            throw http.unexpected(path, "a schema with an id");
+            throw http.unexpected(path(name), "a schema with an id");
         }
         Schema.Builder schema = Schema.newBuilder()
                 .setText(found.path("schema").asText())
@@ -129,11 +142,21 @@ final class SourceRegistry {
         return max > used ? max : 0;
     }
 
-    /** Returns what is set for a subject, or for the whole registry if the subject is empty. */
-    SchemaConfig config(String subject) throws InterruptedException {
-        String path = subject.isEmpty() ? "/config" : "/config/" + escape(subject);
+    /** Returns what is set for the whole registry, under the empty name, and for each of the subjects. */
+    Map<String, SchemaConfig> configs(List<String> subjects) {
+        List<String> names = Stream.concat(Stream.of(""), subjects.stream()).toList();
+        Iterator<JsonNode> responses = http.getAll(names.stream().map(SourceRegistry::configPath));
+        Map<String, SchemaConfig> configs = new LinkedHashMap<>();
+        for (String name : names) {
+            progress.show("reading config " + (configs.size() + 1) + " of " + names.size());
+            configs.put(name, config(configPath(name), responses.next()));
+        }
+        return configs;
+    }
+
+    private SchemaConfig config(String path, JsonNode found) {
         SchemaConfig.Builder config = SchemaConfig.newBuilder();
-        for (Map.Entry<String, JsonNode> field : http.get(path).properties()) {
+        for (Map.Entry<String, JsonNode> field : found.properties()) {
             if (field.getValue().isNull()) {
                 continue;
             }
@@ -152,12 +175,23 @@ final class SourceRegistry {
         return config.build();
     }
 
-    private JsonNode array(String path, boolean mayBeMissing) throws InterruptedException {
-        JsonNode found = http.get(path);
-        if (!found.isArray() && !(mayBeMissing && found.isMissingNode())) {
+    private JsonNode array(String path, JsonNode found) {
+        if (!found.isArray()) {
             throw http.unexpected(path, "a list");
         }
         return found;
+    }
+
+    private static String versions(String subject) {
+        return "/subjects/" + escape(subject) + "/versions";
+    }
+
+    private static String path(VersionName name) {
+        return versions(name.subject()) + "/" + name.version() + DELETED;
+    }
+
+    private static String configPath(String subject) {
+        return subject.isEmpty() ? "/config" : "/config/" + escape(subject);
     }
 
     private static String escape(String subject) {
