@@ -185,13 +185,16 @@ final class ProducerStateIsFunctionOfLog extends Invariant {
                         || superseded.contains(replay.lastBatches.get(new Origin(id, true))));
     }
 
-    /** A transaction whose records were all removed is not open (T17), and a copied producer then has no entry (X7). */
+    /**
+     * A transaction whose records were all removed is not open (T17), and a copied producer then has no entry (X7). Compaction therefore does not
+     * keep such a producer's last batch, and nothing reads its sequence.
+     */
     private static boolean endsAlike(@Nullable ProducerView inLog, @Nullable ProducerView kept) {
         if (inLog == null || kept == null) {
             return inLog != null && BatchCopy.isCopiedProducer(inLog.producerId());
         }
         return kept.epoch() == inLog.epoch()
-                && kept.lastSequence() == inLog.lastSequence()
+                && (kept.lastSequence() == inLog.lastSequence() || BatchCopy.isCopiedProducer(kept.producerId()))
                 && (kept.transactionFirstOffset() < 0 || inLog.transactionFirstOffset() >= 0);
     }
 
