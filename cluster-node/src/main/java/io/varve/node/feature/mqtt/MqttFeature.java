@@ -35,15 +35,11 @@ public final class MqttFeature implements Feature.WithTopic {
     private static final long HEAP_PER_PARSER = 512L << 20;
 
     private final FeatureContext node;
-    private final ExecutorService parsers;
+    private @Nullable ExecutorService parsers;
     private @Nullable NodeMqtt mqtt;
 
     public MqttFeature(FeatureContext node) {
         this.node = node;
-        long threads =
-                Math.min(node.config().threads().coordinatorLoops(), MemoryPlan.CURRENT.heapBytes() / HEAP_PER_PARSER);
-        int reads = PartitionLogs.UNPARSED_READS_MAX;
-        this.parsers = BoundedPool.of("mqtt-parser", Math.clamp(threads, 1, reads), reads);
     }
 
     @Override
@@ -57,6 +53,10 @@ public final class MqttFeature implements Feature.WithTopic {
         MqttSettings settings = node.config().feature(MqttSettings.class);
         var network =
                 new GrpcMqttNetwork(to -> node.channels().channel(to, PeerChannels.Use.MQTT), this::queuedFrameBytes);
+        long threads =
+                Math.min(node.config().threads().coordinatorLoops(), MemoryPlan.CURRENT.heapBytes() / HEAP_PER_PARSER);
+        int reads = PartitionLogs.UNPARSED_READS_MAX;
+        parsers = BoundedPool.of("mqtt-parser", Math.clamp(threads, 1, reads), reads);
         var logs = new PartitionLogs(node::replica, node::image, node.writer(), node.codecs(), parsers);
         MqttNode cores = new MqttNode(
                 self,
@@ -129,6 +129,8 @@ public final class MqttFeature implements Feature.WithTopic {
         if (mqtt != null) {
             mqtt.cores().close();
         }
-        parsers.shutdown();
+        if (parsers != null) {
+            parsers.shutdown();
+        }
     }
 }
