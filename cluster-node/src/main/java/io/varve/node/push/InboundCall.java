@@ -83,6 +83,8 @@ final class InboundCall extends ServerCall.Listener<ExchangeFrame> implements Pe
         if (!closed) {
             closed = true;
             call.close(Status.ABORTED.withDescription(why), new Metadata());
+            // A peer whose packets are lost cannot close it, and its new connections would fill the peer port.
+            GrpcConnections.closeSoon(call, why);
         }
     }
 }

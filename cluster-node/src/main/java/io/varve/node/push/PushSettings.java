@@ -60,10 +60,11 @@ public record PushSettings(
     /**
      * Returns these settings with a link for every two partition loops, if the memory allows several.
      *
-     * @param peerPortConnections the peer port's limit, of which the links of all peers may take half
+     * @param peerPortConnections the peer port's limit, of which the links of all peers may take half, with their abandoned streams
      */
     public PushSettings forLoops(int partitionLoops, MemoryPlan memory, int peerPortConnections) {
-        int wanted = Math.min(partitionLoops / 2, peerPortConnections / 2 / (2 * PeerStream.values().length));
+        int connectionsPerLink = PeerStream.values().length * inbox.streamsPerPeerMax();
+        int wanted = Math.min(partitionLoops / 2, peerPortConnections / 2 / (2 * connectionsPerLink));
         int links = memory.hasRoomForSeveralLinks() ? Math.clamp(wanted, 1, LINKS_MAX) : 1;
         return withLinksMax(Integer.highestOneBit(links));
     }

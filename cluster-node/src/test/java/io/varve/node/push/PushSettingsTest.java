@@ -17,7 +17,7 @@ class PushSettingsTest {
         "32, 4096, 1024, 4, 8",
         "32, 4096, 1024, 100, 1",
         "32, 1023, 1024, 2, 1",
-        "32, 4096, 32, 2, 2"
+        "32, 4096, 64, 2, 2"
     })
     void shouldKeepAsManyLinksAsTheLoopsMemoryAndFileLimitAllow(
             int loops, long directMib, int connections, int peers, int links) {

@@ -2,6 +2,7 @@
 package io.varve.node.push;
 
 import io.grpc.ClientCall;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -46,6 +47,10 @@ final class RawPeer extends ClientCall.Listener<ExchangeResponse> implements Aut
 
     Status ended() throws Exception {
         return ended.get(10, TimeUnit.SECONDS);
+    }
+
+    boolean isConnected() {
+        return channel.getState(false) == ConnectivityState.READY;
     }
 
     @Override

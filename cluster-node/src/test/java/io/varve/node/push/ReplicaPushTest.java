@@ -266,17 +266,7 @@ class ReplicaPushTest {
         metadata.set(0, state(1, List.of(1), List.of(1), 1));
         PushNode node = node(1);
         try (RawPeer peer = new RawPeer(node.port())) {
-            peer.send(RequestFrames.encode(new PeerFrame.Hello(
-                    new UUID(1, 1),
-                    9,
-                    1,
-                    new UUID(9, 9),
-                    ProtocolRange.CURRENT,
-                    1,
-                    0,
-                    PeerStream.DATA,
-                    new PeerFrame.Target(1, node.brokerEpoch()))));
-            assertThat(peer.nextAnswer().getHello().getVerdict()).isEqualTo(HelloVerdict.HELLO_VERDICT_ACCEPTED);
+            greet(peer, 1);
             Chunk chunk = batch(1, 100);
             ExchangeFrame frame = RequestFrames.encode(new PeerFrame.Messages(List.of(new ReplicaMessage.Append(
                     node.partition(0).id(), 1, 1, 0, 0, List.of(chunk), new LeaderPosition(0, 0, 1)))));
@@ -291,6 +281,23 @@ class ReplicaPushTest {
                 .untilAsserted(() -> assertThat(get(node.push.inboundStreams()))
                         .as("streams")
                         .isZero());
+    }
+
+    @Test
+    void shouldCloseTheConnectionOfAStreamThatItsPeerHasAbandoned() throws Exception {
+        start(1);
+        int port = node(1).port();
+        try (RawPeer oldest = new RawPeer(port);
+                RawPeer older = new RawPeer(port);
+                RawPeer newest = new RawPeer(port)) {
+            greet(oldest, 1);
+            greet(older, 2);
+
+            greet(newest, 3);
+
+            await().atMost(TIMEOUT).until(() -> !oldest.isConnected());
+            assertThat(List.of(older, newest)).allMatch(RawPeer::isConnected);
+        }
     }
 
     @Test
@@ -362,6 +369,13 @@ class ReplicaPushTest {
     }
 
     // ---- helpers
+
+    private void greet(RawPeer peer, long streamId) throws InterruptedException {
+        var target = new PeerFrame.Target(1, node(1).brokerEpoch());
+        peer.send(RequestFrames.encode(new PeerFrame.Hello(
+                new UUID(1, 1), 9, 1, new UUID(9, 9), ProtocolRange.CURRENT, streamId, 0, PeerStream.DATA, target)));
+        assertThat(peer.nextAnswer().getHello().getVerdict()).isEqualTo(HelloVerdict.HELLO_VERDICT_ACCEPTED);
+    }
 
     private void awaitLinksUp(int node, int count) {
         await().atMost(TIMEOUT)

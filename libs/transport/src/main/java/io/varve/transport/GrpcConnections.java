@@ -59,6 +59,14 @@ public final class GrpcConnections extends ServerTransportFilter {
         close(call.getAttributes(), why);
     }
 
+    /** Closes the connection of a call that has one to itself and has ended, unless the client does so within a second. */
+    public static void closeSoon(ServerCall<?, ?> call, String why) {
+        Channel channel = call.getAttributes().get(CHANNEL);
+        if (channel != null && channel.isOpen()) {
+            var unused = channel.eventLoop().schedule(() -> close(call, why), 1, TimeUnit.SECONDS);
+        }
+    }
+
     static void close(Attributes call, String why) {
         Channel channel = call.get(CHANNEL);
         if (channel != null && channel.isOpen()) {

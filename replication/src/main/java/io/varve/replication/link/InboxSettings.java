@@ -21,7 +21,7 @@ public record InboxSettings(
         int answersMax,
         int linksMax) {
     public static final InboxSettings DEFAULT =
-            new InboxSettings(500_000_000, 4096, 2_000_000_000L, 256, 8, 1 << 16, 1);
+            new InboxSettings(500_000_000, 4096, 2_000_000_000L, 256, 2, 1 << 16, 1);
 
     /** Returns these settings with each timeout multiplied by the factor. */
     public InboxSettings scaled(double factor) {
