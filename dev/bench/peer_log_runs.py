@@ -223,6 +223,7 @@ class Runner:
         def counters() -> dict[str, float]:
             used = {part: machine.process_seconds(ids) for part, ids in parts.items()}
             other = machine.process_seconds(bystanders)
+            used["stolen"] = machine.stolen_seconds()
             return used | {"other": other, "machine": machine.busy_seconds() - other, "disk": machine.bytes_from_disk()}
 
         threads_before = {part: machine.threads(ids) for part, ids in parts.items()}
@@ -249,6 +250,7 @@ class Runner:
             figures |= {f"{part}_per_record": 1000 * used[part] / figures["records"] for part in ("client", "machine")}
         figures |= {f"{part}_jit": shares[part].get("JIT", [0])[0] for part in parts}
         figures["other_system_cores"] = used["other"] / figures["duration"]
+        figures["stolen_cores"] = used["stolen"] / figures["duration"]
         size = figures["bytes"] if "MiB/s" in row.figures else 0
         return Measurement(figures, shares, counter.result(figures["records"], size) if counter else None)
 

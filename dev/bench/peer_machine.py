@@ -41,6 +41,12 @@ def busy_seconds() -> float:
     return time.monotonic() * os.cpu_count() - (idle + waiting + stolen) / TICK
 
 
+def stolen_seconds() -> float:
+    """A counter of the time for which this virtual machine was ready to run, but its host ran something else."""
+    with open("/proc/stat", encoding="ascii") as stat:
+        return int(stat.readline().split()[8]) / TICK
+
+
 def bytes_from_disk() -> int:
     with open("/proc/vmstat", encoding="ascii") as lines:
         return next(int(line.split()[1]) << 10 for line in lines if line.startswith("pgpgin"))

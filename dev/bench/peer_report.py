@@ -141,6 +141,7 @@ class Report:
             "nodes_jit": "JIT, % of node CPU",
             "client_jit": "JIT, % of client CPU",
             "other_system_cores": "cores used by the other system",
+            "stolen_cores": "cores taken by the host",
             "disk": FIGURES["disk"],
         }
         for row in self.layouts:
