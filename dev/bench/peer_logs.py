@@ -21,6 +21,13 @@ SHUTDOWN_SECONDS = 10
 # The time allowed for attaching perf and reading its trace, in one run of all systems.
 COUNTS_SECONDS = 60
 
+# A run is repeated if the host of a virtual machine took more than this, whatever its result was.
+STOLEN_CORES_MAX, ATTEMPTS_MAX = 0.05, 3
+
+
+def stolen(measurement: Measurement) -> float:
+    return measurement.figures["stolen_cores"]
+
 
 class Schedule:
     def __init__(self, runner: Runner, clients: list[KafkaClient], results: Results, asked: argparse.Namespace) -> None:
@@ -74,7 +81,7 @@ class Schedule:
                 longest = MIN_RUN_SECONDS if self.asked.quick else MAX_RUN_SECONDS
                 seconds = self.scaled(min(longest, max(MIN_RUN_SECONDS, self.affordable_seconds(steady[index:]))))
                 seconds = self.asked.seconds or seconds * ROWS[name].stretch
-                per_run = 4 * seconds + COUNTS_SECONDS * self.asked.counts
+                per_run = 4 * ATTEMPTS_MAX * seconds + COUNTS_SECONDS * self.asked.counts
                 with self.results.guarded(name, round(120 + 3 * ROWS[name].overhead + self.asked.runs * per_run)):
                     self.steady_row(name, seconds)
                 self.clean_up(steady[index + 1 :])
@@ -167,7 +174,10 @@ class Schedule:
                     length = seconds if number > 0 else self.scaled(row.warm_up)
                 load = row.with_counts(self.asked.rate) if number == counts.RUN else row
                 max_bytes = UNLIMITED_BYTES if self.asked.seconds else None
-                self.save(name, client, number, runner.run(client, load, topic, length, number is None, max_bytes))
+                attempts = [runner.run(client, load, topic, length, number is None, max_bytes)]
+                while number in self.numbers and len(attempts) < ATTEMPTS_MAX and stolen(attempts[-1]) > STOLEN_CORES_MAX:
+                    attempts.append(runner.run(client, load, topic, length, False, max_bytes))
+                self.save(name, client, number, min(attempts, key=stolen))
                 if row.workload == "produce" and not kept:
                     if topic is last_topics[client]:
                         last_topics.pop(client).read_back()
