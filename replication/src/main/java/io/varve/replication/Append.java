@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication;
 
+import io.varve.record.BatchKeys;
 import io.varve.storage.Chunk;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  *     that the producer is not new and has no earlier batch outstanding (P40)
  * @param coordinatorCheck not null exactly if a client's batch is transactional (T10)
  * @param expectedEndOffset the offset that the batch must get, or {@link #ANY_OFFSET} (T25)
+ * @param keys null unless the topic has {@code key.conditions} and the batch's keys were read (T33)
  */
 public record Append(
         Chunk chunk,
@@ -25,12 +27,34 @@ public record Append(
         AppendCompletion completion,
         boolean resumesSequence,
         @Nullable CoordinatorCheck coordinatorCheck,
-        long expectedEndOffset) {
+        long expectedEndOffset,
+        @Nullable BatchKeys keys) {
     /** The append has no condition. */
     public static final long ANY_OFFSET = -1;
 
     /** Skips the check of the leader epoch. Real epochs begin at 1. */
     public static final int ANY_EPOCH = 0;
+
+    public Append(
+            Chunk chunk,
+            AckLevel acks,
+            int leaderEpoch,
+            long deadlineNanos,
+            AppendCompletion completion,
+            boolean resumesSequence,
+            @Nullable CoordinatorCheck coordinatorCheck,
+            long expectedEndOffset) {
+        this(
+                chunk,
+                acks,
+                leaderEpoch,
+                deadlineNanos,
+                completion,
+                resumesSequence,
+                coordinatorCheck,
+                expectedEndOffset,
+                null);
+    }
 
     public Append(
             Chunk chunk,
@@ -44,6 +68,19 @@ public record Append(
 
     public Append(Chunk chunk, AckLevel acks, int leaderEpoch, long deadlineNanos, AppendCompletion completion) {
         this(chunk, acks, leaderEpoch, deadlineNanos, completion, false);
+    }
+
+    public Append withKeys(@Nullable BatchKeys read) {
+        return new Append(
+                chunk,
+                acks,
+                leaderEpoch,
+                deadlineNanos,
+                completion,
+                resumesSequence,
+                coordinatorCheck,
+                expectedEndOffset,
+                read);
     }
 
     /** Releases the chunk, and reports that nothing was appended. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication;
 
+import java.util.List;
+
 /** The result of an append. <i>Immutable.</i> */
 public sealed interface AppendResult {
     /** Stands for an absent timestamp, such as the append time of a topic that does not use {@code LogAppendTime}. */
@@ -20,9 +22,15 @@ public sealed interface AppendResult {
      *
      * @param timestampMillis the timestamp that caused the rejection, or {@link #NO_TIME}
      * @param endOffset for OFFSET_MISMATCH and a conditional append's OFFSET_OUT_OF_RANGE, the log end offset that the condition was compared with
-     *     (T25); otherwise -1
+     *     (T25); for KEY_CONFLICT, the offset up to which the writers must read (T36); otherwise -1
+     * @param conflicts for KEY_CONFLICT, the indexes of the first records whose conditions fail
      */
-    record Rejected(RejectReason reason, String message, long timestampMillis, long endOffset) implements AppendResult {
+    record Rejected(RejectReason reason, String message, long timestampMillis, long endOffset, List<Integer> conflicts)
+            implements AppendResult {
+        public Rejected(RejectReason reason, String message, long timestampMillis, long endOffset) {
+            this(reason, message, timestampMillis, endOffset, List.of());
+        }
+
         public Rejected(RejectReason reason, String message, long timestampMillis) {
             this(reason, message, timestampMillis, -1);
         }

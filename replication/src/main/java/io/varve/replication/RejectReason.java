@@ -25,6 +25,8 @@ public enum RejectReason {
     TRANSACTION_COORDINATOR_FENCED,
     /** The log does not end at the offset that a conditional append expects (T25). */
     OFFSET_MISMATCH,
+    /** A key may have changed since its writer read it (T34). */
+    KEY_CONFLICT,
     /** The topic's {@link WriteMode} forbids the request (X4). */
     POLICY_VIOLATION,
     INVALID_REQUIRED_ACKS,

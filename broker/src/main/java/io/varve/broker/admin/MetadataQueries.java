@@ -132,9 +132,17 @@ public final class MetadataQueries {
                 .setTopicId(Uuids.toBytes(topic.id()))
                 .setMaxMessageBytes((int) TopicConfigCatalog.number(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES))
                 .setCompacted(TopicConfigCatalog.isCompacted(topic))
+                .setKeyConditions(TopicConfigCatalog.hasKeyConditions(topic.configs()))
                 .setDelayedDelivery(topic.delayedDelivery());
         if (TopicConfigCatalog.hasDeletePolicy(topic)) {
             answer.setRetentionMs(Math.max(0, TopicConfigCatalog.number(topic, TopicConfigCatalog.RETENTION_MS)));
+            long retentionBytes = TopicConfigCatalog.number(topic, TopicConfigCatalog.RETENTION_BYTES);
+            if (retentionBytes >= 0) {
+                answer.setRetentionBytes(retentionBytes);
+            }
+        }
+        if (answer.getCompacted()) {
+            answer.setDeleteRetentionMs(TopicConfigCatalog.number(topic, TopicConfigCatalog.DELETE_RETENTION_MS));
         }
         topic.partitions()
                 .forEach(p -> answer.addPartitions(PartitionMetadata.newBuilder()

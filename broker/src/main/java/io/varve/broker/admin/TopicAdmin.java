@@ -309,17 +309,8 @@ public final class TopicAdmin {
         List<List<Integer>> assignments = topic.getAssignmentsList().stream()
                 .map(ReplicaAssignment::getReplicasList)
                 .toList();
-        Optional<Error> unforced = context.image()
-                .get()
-                .topic(topic.getName())
-                .filter(known -> !topic.getForce() && PartitionIncrease.needsForce(known))
-                .map(known -> Refusals.of(
-                        ErrorReason.ERROR_REASON_POLICY_VIOLATION,
-                        "topic " + known.name() + " is compacted, and with " + topic.getPartitions()
-                                + " partitions instead of " + known.partitions().size()
-                                + ", new values and tombstones would miss the old values of their keys",
-                        "copy it to a new topic with more partitions, or force the change with varve topic alter --force or the topic config "
-                                + PartitionIncrease.FORCE + "=true"));
+        Optional<Error> unforced =
+                context.image().get().topic(topic.getName()).flatMap(known -> movesKeys(known, topic));
         // The controller's refusals come first, because force would not help with them.
         return context.controllerFor(caller)
                 .createPartitions(
@@ -333,6 +324,27 @@ public final class TopicAdmin {
                     return result.setPartitions(done.partitions()).build();
                 })
                 .exceptionally(failure -> notExtended(topic, BrokerException.errorOf(failure)));
+    }
+
+    /** Returns why the topic's keys must stay in their partitions. */
+    private static Optional<Error> movesKeys(TopicImage topic, MorePartitions wanted) {
+        String change = ", and with " + wanted.getPartitions() + " partitions instead of "
+                + topic.partitions().size() + ", ";
+        if (TopicConfigCatalog.hasKeyConditions(topic.configs())) { // T32
+            return Optional.of(Refusals.of(
+                    ErrorReason.ERROR_REASON_POLICY_VIOLATION,
+                    "topic " + topic.name() + " has key.conditions" + change
+                            + "conditions would miss the earlier records of their keys",
+                    "copy it to a new topic with more partitions"));
+        }
+        return wanted.getForce() || !PartitionIncrease.needsForce(topic)
+                ? Optional.empty()
+                : Optional.of(Refusals.of(
+                        ErrorReason.ERROR_REASON_POLICY_VIOLATION,
+                        "topic " + topic.name() + " is compacted" + change
+                                + "new values and tombstones would miss the old values of their keys",
+                        "copy it to a new topic with more partitions, or force the change with varve topic alter --force or the topic config "
+                                + PartitionIncrease.FORCE + "=true"));
     }
 
     static CreatePartitionsResult notExtended(MorePartitions topic, Error error) {

@@ -67,6 +67,10 @@ final class TopicDefaults {
                 (name, minimum) -> Integer.parseInt(minimum) > replicas ? null : minimum);
         Map<String, String> configs = new TreeMap<>(nodeDefaults);
         configs.putAll(clusterDefaults);
+        if (TopicConfigCatalog.hasKeyConditions(topic.getConfigsMap())) { // Retention would make a key look absent.
+            configs.put(TopicConfigCatalog.RETENTION_MS, "-1");
+            configs.remove(TopicConfigCatalog.RETENTION_BYTES);
+        }
         configs.putAll(topic.getConfigsMap());
         configs.replaceAll(TopicConfigCatalog::plain);
         if (KafkaConfigs.flushLimit(configs).isPresent() && !topic.containsConfigs(TopicConfigCatalog.DURABILITY)) {

@@ -20,9 +20,14 @@ public enum AppendOrigin {
     /** The messages that an MQTT shard has collected. */
     MQTT;
 
-    /** A node's own encoder makes only valid records, so they need no second check. */
+    /** A node's own encoder makes only valid records, so they are checked only for conditions. */
     boolean isEncodedByClient() {
         return this == KAFKA || this == GRPC_STREAM;
+    }
+
+    /** T39: in a dead letter or an MQTT message, the header of a condition is plain data. */
+    boolean mayHaveConditions() {
+        return this != DEAD_LETTER && this != MQTT;
     }
 
     /** A client with an internal id could never be evicted (P57), and with a publisher's id it could write as another principal (P70). */

@@ -16,6 +16,7 @@ import io.varve.proto.v1.Operation;
 import io.varve.record.BatchCopy;
 import io.varve.record.BatchHeader;
 import io.varve.record.InvalidBatchException;
+import io.varve.record.KeyCondition;
 import io.varve.record.ProducedHeader;
 import io.varve.record.Sizes;
 import io.varve.replication.AckLevel;
@@ -163,7 +164,11 @@ public final class Appender implements AutoCloseable {
             charge(bytes.readableBytes(), reservedBytes > 0);
             pending.sizeBytes = bytes.readableBytes();
             pending.partition = partition(image, batch.partition());
-            pending.validation = origin.isEncodedByClient() ? topic.validation() : RecordValidation.NONE;
+            pending.validation = topic.validation(origin);
+            if (origin.mayHaveConditions()) {
+                pending.keyCheck = topic.keyCheck();
+                pending.withoutConditions = pending.keyCheck == null ? topic.name() : null;
+            }
             pending.verifiesMaxTimestamp = options.verifiesMaxTimestamp();
             coordinatorCheck = check(pending.partition, batch, options, pending);
         } catch (RuntimeException e) {
@@ -305,7 +310,11 @@ public final class Appender implements AutoCloseable {
         CoordinatorCheck coordinatorCheck =
                 BatchHeader.isTransactional(bytes, 0) ? coordinatorCheck(partition, batch, bytes, options) : null;
         Long expectedEndOffset = batch.terms().expectedEndOffset();
-        if (expectedEndOffset != null) {
+        if (expectedEndOffset != null && expectedEndOffset == KeyCondition.AS_END_OFFSET) {
+            if (pending.withoutConditions != null) {
+                throw KeyCheck.notEnabled(pending.withoutConditions);
+            }
+        } else if (expectedEndOffset != null) {
             checkCondition(partition, batch, expectedEndOffset, coordinatorCheck != null);
             pending.expectedEndOffset = expectedEndOffset;
         }
@@ -373,14 +382,14 @@ public final class Appender implements AutoCloseable {
     void appended(PendingAppend pending, long nanos) {
         account.release(pending.sizeBytes);
         plane.times.appended(nanos);
-        if (pending.expectedEndOffset != Append.ANY_OFFSET) {
+        if (pending.isConditional()) {
             plane.times.conditionalAppend(null);
         }
     }
 
     Error failed(PendingAppend pending, Error error) {
         account.release(pending.sizeBytes);
-        if (pending.expectedEndOffset != Append.ANY_OFFSET) {
+        if (pending.isConditional()) {
             plane.times.conditionalAppend(error.getReason());
         }
         countRefusal(error);
@@ -391,7 +400,9 @@ public final class Appender implements AutoCloseable {
     public void countRefusal(Error error) {
         RefusedBatches.Path path = origin.refusalLabel();
         // A condition that does not hold is an answer, not a fault of the client.
-        if (path != null && error.getReason() != ErrorReason.ERROR_REASON_OFFSET_MISMATCH) {
+        if (path != null
+                && error.getReason() != ErrorReason.ERROR_REASON_OFFSET_MISMATCH
+                && error.getReason() != ErrorReason.ERROR_REASON_KEY_CONFLICT) {
             plane.refusals.failed(new RefusedBatches.Sender(path, topics.caller()), error);
         }
     }

@@ -12,6 +12,7 @@ import io.varve.replication.AppendResult;
 import io.varve.replication.OffsetAnswer;
 import io.varve.replication.RejectReason;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /** Converts the refusals of partitions to errors of the public API. */
 final class PartitionErrors {
@@ -35,6 +36,14 @@ final class PartitionErrors {
 
     /** @param expectedEndOffset the batch's condition, or {@link Append#ANY_OFFSET} */
     static Error of(AppendResult.Rejected rejected, long expectedEndOffset) {
+        if (rejected.reason() == RejectReason.KEY_CONFLICT) {
+            return of(rejected).toBuilder()
+                    .putMetadata("readOffset", Long.toString(rejected.endOffset()))
+                    .putMetadata(
+                            "conflicts",
+                            rejected.conflicts().stream().map(String::valueOf).collect(Collectors.joining(",")))
+                    .build();
+        }
         boolean isCondition = expectedEndOffset != Append.ANY_OFFSET
                 && (rejected.reason() == RejectReason.OFFSET_MISMATCH
                         || rejected.reason() == RejectReason.OFFSET_OUT_OF_RANGE);

@@ -14,6 +14,7 @@ import io.varve.record.BatchCheck;
 import io.varve.record.BatchCodec;
 import io.varve.record.BatchCopy;
 import io.varve.record.BatchHeader;
+import io.varve.record.BatchKeys;
 import io.varve.record.CodecMissingException;
 import io.varve.record.InvalidBatchException;
 import io.varve.record.Recompression;
@@ -58,6 +59,18 @@ public final class PartitionWriter {
         int sizeBytes;
 
         RecordValidation validation = RecordValidation.NONE;
+
+        /** At most one of these two is set: how to read the keys, or the name of a topic that refuses conditions. */
+        @Nullable
+        KeyCheck keyCheck;
+
+        @Nullable
+        String withoutConditions;
+
+        /** The result of {@link #keyCheck}. */
+        @Nullable
+        BatchKeys keys;
+
         boolean verifiesMaxTimestamp;
         boolean mayExceedTopicLimit;
 
@@ -280,11 +293,30 @@ public final class PartitionWriter {
             write.sizeBytes = append.chunk().sizeBytes();
             ByteBuffer batch = append.chunk().nioBuffer();
             boolean matches = codec == null || codec == BatchHeader.codec(batch, 0);
-            if (matches && queuedForCodecs.get() == 0 && passesAtOnce(check, partition, batch, write)) {
+            if (matches
+                    && queuedForCodecs.get() == 0
+                    && passesAtOnce(check, partition, batch, write)
+                    && readsKeysAtOnce(append, batch, write)) {
                 append.chunk().reloadHeader();
-                partition.append(append);
+                partition.append(write.keys == null ? append : append.withKeys(write.keys));
             } else { // A batch that needs no conversion waits too, so that it does not overtake an earlier one.
                 appendAfterCodecs(partition, append, matches ? null : codec, check, write);
+            }
+        }
+
+        /** A batch that is refused here takes the way of the codec thread, which reports that. */
+        private boolean readsKeysAtOnce(Append append, ByteBuffer batch, Write write) {
+            try {
+                readKeys(append, batch, write);
+                return true;
+            } catch (BrokerException refusal) {
+                return false;
+            }
+        }
+
+        private void readKeys(Append append, ByteBuffer batch, Write write) {
+            if (write.keyCheck != null) {
+                write.keys = write.keyCheck.read(Objects.requireNonNull(write.partition), batch, append.acks(), origin);
             }
         }
 
@@ -299,15 +331,19 @@ public final class PartitionWriter {
                 return true;
             }
             if (BatchHeader.codec(batch, 0) == BatchCodec.NONE) {
-                return write.validation.passesQuickly(batch, clock.currentTimeMillis(), write.verifiesMaxTimestamp)
+                return write.validation.passesQuickly(
+                                batch, clock.currentTimeMillis(), write.verifiesMaxTimestamp, write.withoutConditions)
                         && (check == null || scan(check, partition, batch) == null);
             }
             long aheadNanos = Math.max(0, inlineUntilNanos - write.startNanos);
-            if (check != null || write.sizeBytes > INLINE_BATCH_BYTES || aheadNanos > INLINE_BURST_NANOS) {
+            if (check != null
+                    || write.keyCheck != null
+                    || write.sizeBytes > INLINE_BATCH_BYTES
+                    || aheadNanos > INLINE_BURST_NANOS) {
                 return false;
             }
-            boolean passes =
-                    write.validation.passesQuickly(batch, clock.currentTimeMillis(), write.verifiesMaxTimestamp);
+            boolean passes = write.validation.passesQuickly(
+                    batch, clock.currentTimeMillis(), write.verifiesMaxTimestamp, write.withoutConditions);
             inlineUntilNanos = write.startNanos + aheadNanos + 2 * (clock.nanoTime() - write.startNanos);
             return passes;
         }
@@ -348,7 +384,8 @@ public final class PartitionWriter {
                             write,
                             append.resumesSequence(),
                             append.coordinatorCheck(),
-                            append.expectedEndOffset()));
+                            append.expectedEndOffset(),
+                            write.keys));
                 } catch (RuntimeException | OutOfMemoryError e) {
                     write.onNotSubmitted(BrokerException.errorOf(e));
                 } finally {
@@ -374,9 +411,11 @@ public final class PartitionWriter {
                         append.chunk().nioBuffer(),
                         clock.currentTimeMillis(),
                         write.verifiesMaxTimestamp,
-                        converts || check != null,
+                        write.withoutConditions,
+                        converts || check != null || write.keyCheck != null,
                         limitBytes(partition, write),
                         partition.name());
+                readKeys(append, batch, write);
                 Failure failure = check == null ? null : scan(check, partition, batch);
                 if (check == null || failure == null) {
                     result.complete(batch);

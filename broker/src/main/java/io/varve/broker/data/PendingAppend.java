@@ -36,6 +36,11 @@ public abstract class PendingAppend extends PartitionWriter.Write {
         return partition == null ? -1 : partition.logStartOffset();
     }
 
+    final boolean isConditional() {
+        return expectedEndOffset != Append.ANY_OFFSET
+                || (keys != null && !keys.conditions().isEmpty());
+    }
+
     @Override
     public final int client() {
         return client;

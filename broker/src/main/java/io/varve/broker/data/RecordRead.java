@@ -19,9 +19,11 @@ import io.varve.record.BatchCheck;
 import io.varve.record.BatchTimes;
 import io.varve.record.InvalidBatchException;
 import io.varve.record.LogRecord;
+import io.varve.record.RecordHeader;
 import io.varve.replication.Append;
 import io.varve.replication.Delivery;
 import io.varve.replication.ReadIsolation;
+import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -42,6 +44,9 @@ final class RecordRead implements ReadHandle.Listener {
     /** A read whose time is up passes this much of markers and aborted batches before it responds with only its next offset. */
     private static final int SKIPPED_BYTES_MAX = 1 << 20;
 
+    /** What the offset, the timestamp, the epoch and the tags of a record take in a response. */
+    private static final int FIELD_BYTES = 20;
+
     private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
     private static final int HEAP_PER_BYTE = 12;
 
@@ -56,6 +61,10 @@ final class RecordRead implements ReadHandle.Listener {
     private final int maxRecords;
     private final int maxBytes;
     private final ReadIsolation isolation;
+
+    /** Records with another key are counted, but not copied. */
+    private final @Nullable ByteBuffer key;
+
     private final CompletableFuture<ReadResponse> response = new CompletableFuture<>();
     private final CompletableFuture<ReadHandle> handle = new CompletableFuture<>();
 
@@ -73,6 +82,9 @@ final class RecordRead implements ReadHandle.Listener {
         this.maxRecords = request.getMaxRecords() == 0 ? RECORDS_DEFAULT : request.getMaxRecords();
         this.maxBytes = request.getMaxBytes() == 0 ? BYTES_DEFAULT : Math.min(request.getMaxBytes(), BYTES_MAX);
         this.isolation = PartitionQueries.isolation(request.getIsolation());
+        this.key = request.hasKey() && !request.getFilter().getMatchDecoded()
+                ? request.getKey().asReadOnlyByteBuffer()
+                : null;
         this.inOrder =
                 MoreExecutors.newSequentialExecutor(session.plane.resources().calls());
     }
@@ -183,7 +195,7 @@ final class RecordRead implements ReadHandle.Listener {
     private void decode(Delivery delivery) {
         ReadResponse.Builder answer = numbers(delivery);
         answer.setNextOffset(decode(delivery, answer));
-        if (answer.getRecordsCount() > 0) {
+        if (answer.getRecordsCount() > 0 || answer.getScannedRecords() > 0) {
             response.complete(answer.build());
             return;
         }
@@ -205,22 +217,33 @@ final class RecordRead implements ReadHandle.Listener {
         long next = empty == null ? offset : empty.getNextOffset();
         answer.setLastLeaderEpoch(empty == null ? 0 : empty.getLastLeaderEpoch());
         int taken = 0;
+        int count = 0;
         for (var cursor = new BatchCursor(delivery); cursor.next(); ) {
             try {
                 for (LogRecord record; (record = cursor.nextRecord(offset, expandedBytesMax)) != null; ) {
-                    StoredRecord stored = StoredRecords.of(record, cursor.header(), 0);
-                    taken += stored.getSerializedSize();
-                    if (isFull(answer, taken)) {
+                    StoredRecord stored = key == null || key.equals(record.key())
+                            ? StoredRecords.of(record, cursor.header(), 0)
+                            : null;
+                    taken += stored == null ? sizeBytes(record) : stored.getSerializedSize();
+                    if (count == maxRecords
+                            || (count > 0 && taken > maxBytes)) { // At least one record goes out, however large.
                         return next;
                     }
-                    answer.addRecords(stored).setLastLeaderEpoch(stored.getLeaderEpoch());
+                    count++;
+                    if (stored != null) {
+                        answer.addRecords(stored);
+                    }
+                    if (key != null) {
+                        answer.setScannedRecords(count).setScannedBytes(taken);
+                    }
+                    answer.setLastLeaderEpoch(cursor.leaderEpoch());
                     next = record.offset() + 1;
                     if (taken > BYTES_MAX) { // The next batch would be decompressed in vain, and may be as large.
                         return next;
                     }
                 }
             } catch (InvalidBatchException e) {
-                if (answer.getRecordsCount() > 0) {
+                if (count > 0) {
                     return next; // The next read reports the batch, so skipping it then loses no readable record.
                 }
                 throw corrupt(cursor.baseOffset(), cursor.endOffset(), e);
@@ -253,10 +276,17 @@ final class RecordRead implements ReadHandle.Listener {
                 Map.of("offset", Long.toString(baseOffset), ReadSession.BATCH_END_OFFSET, Long.toString(endOffset))));
     }
 
-    /** At least one record goes out, however large. */
-    private boolean isFull(ReadResponse.Builder answer, int bytes) {
-        int records = answer.getRecordsCount();
-        return records == maxRecords || (records > 0 && bytes > maxBytes);
+    /** Estimates the size of the record in a response. */
+    private static int sizeBytes(LogRecord record) {
+        int bytes = FIELD_BYTES + length(record.key()) + length(record.value());
+        for (RecordHeader header : record.headers()) {
+            bytes += header.key().length() + length(header.value());
+        }
+        return bytes;
+    }
+
+    private static int length(@Nullable ByteBuffer bytes) {
+        return bytes == null ? 0 : bytes.remaining();
     }
 
     private static ReadResponse.Builder numbers(Delivery delivery) {

@@ -13,6 +13,8 @@ import io.varve.record.InvalidBatchException;
 import io.varve.record.ProducedHeader;
 import io.varve.record.RecordCheck;
 import java.nio.ByteBuffer;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** Applies a topic's {@code record.validation} to a batch, and normalizes its header with the result of the same pass. <i>Immutable.</i> */
 enum RecordValidation {
@@ -33,15 +35,19 @@ enum RecordValidation {
     }
 
     /** Checks a batch on an event loop. After false, {@link #check} must decide. */
-    boolean passesQuickly(ByteBuffer batch, long nowMillis, boolean verifiesMax) {
+    boolean passesQuickly(ByteBuffer batch, long nowMillis, boolean verifiesMax, @Nullable String withoutConditions) {
         if (this == NONE) {
             return true;
         }
         try {
-            long newest = RecordCheck.check(batch, this == STRUCTURE_AND_KEYS, QUICK_BYTES, QUICK_BYTES);
+            long newest =
+                    RecordCheck.check(batch, this == STRUCTURE_AND_KEYS, withoutConditions, QUICK_BYTES, QUICK_BYTES);
             ProducedHeader.normalize(batch, 0, nowMillis, verifiesMax, newest);
             return true;
-        } catch (InvalidBatchException | CodecMissingException | OutOfMemoryError undecided) {
+        } catch (InvalidBatchException
+                | CodecMissingException
+                | RecordCheck.ConditionFound
+                | OutOfMemoryError undecided) {
             return false;
         }
     }
@@ -49,6 +55,7 @@ enum RecordValidation {
     /**
      * Checks a batch on a codec thread.
      *
+     * @param withoutConditions the topic's name, if it must refuse conditions
      * @param keepsRecords whether the caller reads the records next
      * @return the batch, or an uncompressed copy that saves the caller a second decompression
      * @throws BrokerException if the batch is refused
@@ -57,6 +64,7 @@ enum RecordValidation {
             ByteBuffer batch,
             long nowMillis,
             boolean verifiesMax,
+            @Nullable String withoutConditions,
             boolean keepsRecords,
             int maxBatchBytes,
             String partition) {
@@ -67,12 +75,15 @@ enum RecordValidation {
 
         try {
             ByteBuffer read = keepsRecords ? RecordCheck.uncompressed(batch, memoryBytes) : batch;
-            long newest = RecordCheck.check(read, this == STRUCTURE_AND_KEYS, memoryBytes, BatchCheck.READABLE_BYTES);
+            long newest = RecordCheck.check(
+                    read, this == STRUCTURE_AND_KEYS, withoutConditions, memoryBytes, BatchCheck.READABLE_BYTES);
             ProducedHeader.normalize(batch, 0, nowMillis, verifiesMax, newest);
             if (keepsRecords) {
                 ProducedHeader.normalize(read, 0, nowMillis, verifiesMax, newest);
             }
             return read;
+        } catch (RecordCheck.ConditionFound e) {
+            throw KeyCheck.notEnabled(Objects.requireNonNull(withoutConditions));
         } catch (CodecMissingException e) {
             // The node has a health problem for this. Refusing would stop every producer that uses the codec.
             ProducedHeader.normalize(batch, 0, nowMillis, verifiesMax);

@@ -21,6 +21,7 @@ public final class TopicAccess {
     private final @Nullable Error error;
     private final @Nullable BatchCodec codec;
     private final @Nullable SchemaIdCheck schemaIdCheck;
+    private final @Nullable KeyCheck keyCheck;
     private final RecordValidation validation;
     private final boolean isOwnedByRegistry;
 
@@ -31,6 +32,7 @@ public final class TopicAccess {
         this.error = error;
         this.codec = image == null ? null : PartitionWriter.codec(image);
         this.schemaIdCheck = image == null ? null : SchemaIdCheck.of(image);
+        this.keyCheck = image == null ? null : KeyCheck.of(image);
         this.validation = image == null ? RecordValidation.NONE : RecordValidation.of(image);
         this.isOwnedByRegistry = image != null && SchemaTopic.isOwned(image);
     }
@@ -74,8 +76,18 @@ public final class TopicAccess {
         return schemaIdCheck;
     }
 
-    RecordValidation validation() {
-        return validation;
+    /** Null unless the topic has {@code key.conditions}. */
+    @Nullable
+    KeyCheck keyCheck() {
+        return keyCheck;
+    }
+
+    /** Keys are read only from valid records, and a node's own encoder may have copied a condition that the topic would ignore. */
+    RecordValidation validation(AppendOrigin origin) {
+        if (origin.isEncodedByClient()) {
+            return validation == RecordValidation.NONE && keyCheck != null ? RecordValidation.STRUCTURE : validation;
+        }
+        return origin.mayHaveConditions() ? RecordValidation.STRUCTURE : RecordValidation.NONE;
     }
 
     boolean isOwnedByRegistry() {

@@ -67,15 +67,16 @@ final class GroupExplanations {
     private static List<ClusterProblem> problems(String name, GroupDescription group, long lag, long oldestMs) {
         List<ClusterProblem> problems = new ArrayList<>();
         if (group.getMembersCount() == 0 && lag > 0) {
-            problems.add(problem(
-                    group,
-                    HealthReason.GROUP_WITHOUT_MEMBERS,
-                    name + " has no members and a lag of " + lag + " records",
-                    oldestMs,
-                    wasTooSlow(group.getLastEviction())
-                            ? "its consumers may still be running, but were too slow: "
-                                    + EvictionText.remedy(group.getLastEviction())
-                            : "start its consumers"));
+            problems.add(
+                    problem(
+                            group,
+                            HealthReason.GROUP_WITHOUT_MEMBERS,
+                            name + " has no members and a lag of " + lag + " records",
+                            oldestMs,
+                            wasTooSlow(group.getLastEviction())
+                                    ? "its consumers may still be running, but were too slow: "
+                                            + EvictionText.remedy(group.getLastEviction())
+                                    : "start its consumers; if they stop again, their log names the record that fails, which a retry policy with dead letters gets past"));
         }
         group.getOffsetsList().stream()
                 .filter(GroupOffset::hasError)

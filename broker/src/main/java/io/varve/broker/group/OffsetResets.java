@@ -22,9 +22,11 @@ import io.varve.proto.v1.ResetOffsetsResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Gatherers;
 
 /** Resets the committed offsets of a group that has no members. <i>Thread-safe.</i> */
 record OffsetResets(GroupCalls groups, PartitionLookup lookup, PartitionQueries offsets) {
+    private static final int PARTITIONS_PER_LINE = 100;
 
     CompletableFuture<ResetOffsetsResponse> reset(Caller caller, ResetOffsetsRequest request) {
         var wanted = new ResetPositions("group " + request.getGroup(), request.getResetsList(), lookup::topic);
@@ -72,6 +74,9 @@ record OffsetResets(GroupCalls groups, PartitionLookup lookup, PartitionQueries 
                 ResetOffsetsResponse.newBuilder().setMembers(group.getMembersCount());
         List<OffsetResetResult> possible =
                 results.stream().filter(one -> !one.hasError()).toList();
+        if (request.getDryRun()) {
+            caller.audit("previewed a reset of the offsets of group " + request.getGroup() + ", which changed nothing");
+        }
         if (request.getDryRun() || possible.isEmpty()) {
             return CompletableFuture.completedFuture(
                     response.addAllResults(results).build());
@@ -90,7 +95,18 @@ record OffsetResets(GroupCalls groups, PartitionLookup lookup, PartitionQueries 
                                 ? one.toBuilder().setError(stored.getError()).build()
                                 : one);
             }
+            audit(caller, request.getGroup(), response.getResultsList());
             return response.build();
         });
+    }
+
+    /** The lines have the old offsets, so that the reset can be undone from them. */
+    private static void audit(Caller caller, String group, List<OffsetResetResult> results) {
+        results.stream()
+                .filter(one -> !one.hasError())
+                .map(one -> one.getTopic() + ":" + one.getPartition() + " from "
+                        + (one.getOldOffset() < 0 ? "none" : one.getOldOffset()) + " to " + one.getNewOffset())
+                .gather(Gatherers.windowFixed(PARTITIONS_PER_LINE))
+                .forEach(some -> caller.audit("reset the offsets of group " + group + ": " + String.join(", ", some)));
     }
 }

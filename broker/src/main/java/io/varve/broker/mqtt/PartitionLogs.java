@@ -137,6 +137,12 @@ public final class PartitionLogs implements DataLogs {
                     + (SchemaTopic.isOwned(topic) ? "belongs to the schema registry" : "validates schema ids"));
             return;
         }
+        if (topic != null
+                && TopicConfigCatalog.hasKeyConditions(topic.configs())) { // T32: a route chooses the partition.
+            appending.onRefused(
+                    "topic " + topic.name() + " cannot receive MQTT messages, because it has key.conditions");
+            return;
+        }
         PartitionWriter.Write write = new PartitionWriter.Write() {
             @Override
             protected void onAnswer(AppendResult result) {

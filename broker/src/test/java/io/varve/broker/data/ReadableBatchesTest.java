@@ -42,7 +42,7 @@ class ReadableBatchesTest {
     }
 
     private static void check(ByteBuffer batch, int maxBatchBytes) {
-        RecordValidation.STRUCTURE.check(batch, 1, false, false, maxBatchBytes, "t-0");
+        RecordValidation.STRUCTURE.check(batch, 1, false, null, false, maxBatchBytes, "t-0");
     }
 
     private static ByteBuffer batch(int records, int valueBytes) {

@@ -71,7 +71,10 @@ public final class LatencyMetrics implements DataTimes {
         if (failure == null) {
             conditionsMet.increment();
         } else {
-            (failure == ErrorReason.ERROR_REASON_OFFSET_MISMATCH ? conditionsMissed : conditionsFailed).increment();
+            (failure == ErrorReason.ERROR_REASON_OFFSET_MISMATCH || failure == ErrorReason.ERROR_REASON_KEY_CONFLICT
+                            ? conditionsMissed
+                            : conditionsFailed)
+                    .increment();
         }
     }
 

@@ -11,7 +11,11 @@ public final class Murmur2 {
 
     /** 32-bit MurmurHash2 with Kafka's seed; may be negative, see {@link #toPositive}. */
     public static int hash(byte[] data) {
-        int length = data.length;
+        return hash(data, data.length);
+    }
+
+    /** As {@link #hash(byte[])}, for the beginning of an array. */
+    static int hash(byte[] data, int length) {
         int h = SEED ^ length;
         int wholeWords = length & ~3;
         for (int i = 0; i < wholeWords; i += 4) {

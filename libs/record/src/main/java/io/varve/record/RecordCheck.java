@@ -16,11 +16,21 @@ public final class RecordCheck {
     private static final ArraySource OUTPUT = new ThreadArray();
     private static final int NULL_LENGTH = -1;
 
+    /** A record has a condition that its topic would ignore. */
+    public static final class ConditionFound extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        private ConditionFound(String message) {
+            super(message);
+        }
+    }
+
     private record Blocks(BlockDecoder decoder, ByteSink sink, int recordBytesMax, long expandedBytesMax) {}
 
     private final ByteBuffer batch;
     private final int count;
     private final @Nullable Blocks blocks;
+    private final @Nullable String withoutConditions;
 
     private ByteBuffer block;
     private int position;
@@ -31,7 +41,8 @@ public final class RecordCheck {
     private long recordEnd;
 
     /** @param blocks null if the batch is not compressed */
-    private RecordCheck(ByteBuffer batch, @Nullable Blocks blocks) {
+    private RecordCheck(ByteBuffer batch, @Nullable Blocks blocks, @Nullable String withoutConditions) {
+        this.withoutConditions = withoutConditions;
         this.batch = batch;
         this.count = BatchHeader.recordCount(batch, 0);
         this.blocks = blocks;
@@ -54,18 +65,31 @@ public final class RecordCheck {
      * @throws CodecMissingException if this process cannot use the codec
      */
     public static long check(ByteBuffer batch, boolean requiresKeys, int memoryBytes, long expandedBytesMax) {
+        return check(batch, requiresKeys, null, memoryBytes, expandedBytesMax);
+    }
+
+    /** As the other {@code check}, and also refuses a {@link KeyCondition} that names the topic {@code withoutConditions}. */
+    public static long check(
+            ByteBuffer batch,
+            boolean requiresKeys,
+            @Nullable String withoutConditions,
+            int memoryBytes,
+            long expandedBytesMax) {
         BatchCodec codec = Objects.requireNonNull(BatchHeader.codec(batch, 0));
         try {
             if (codec == BatchCodec.NONE) {
-                return new RecordCheck(batch, null).records(requiresKeys);
+                return new RecordCheck(batch, null, withoutConditions).records(requiresKeys);
             }
             ByteSink sink = new ByteSink(OUTPUT.take(ByteSink.BLOCK_BYTES), memoryBytes);
             try (BlockDecoder decoder = open(codec, batch, memoryBytes)) {
-                return new RecordCheck(batch, new Blocks(decoder, sink, memoryBytes, expandedBytesMax))
+                return new RecordCheck(
+                                batch, new Blocks(decoder, sink, memoryBytes, expandedBytesMax), withoutConditions)
                         .records(requiresKeys);
             } finally {
                 OUTPUT.recycle(sink.array());
             }
+        } catch (ConditionFound e) {
+            throw e;
         } catch (IOException | RuntimeException | LinkageError | SnappyError e) {
             throw Compression.failure(codec, e);
         }
@@ -130,13 +154,36 @@ public final class RecordCheck {
             throw bad("declares " + headers + " headers");
         }
         for (int i = 0; i < headers; i++) {
-            skip("a header's key", varint(), 0);
-            skip("a header's value", varint(), NULL_LENGTH);
+            header();
         }
         if (remaining() != 0) {
             throw bad("declares " + recordBytes + " bytes, but its fields have " + (recordBytes - remaining()));
         }
         return timestampDelta;
+    }
+
+    private void header() throws IOException {
+        int nameLength = varint();
+        String topic = withoutConditions;
+        if (topic == null || nameLength != KeyCondition.HEADER.length()) {
+            skip("a header's key", nameLength, 0);
+            skip("a header's value", varint(), NULL_LENGTH);
+        } else if (!startsWith("a header's key", nameLength, KeyCondition.HEADER)) {
+            skip("a header's value", varint(), NULL_LENGTH);
+        } else if (startsWith("a header's value", varint(), topic + ":")) {
+            throw new ConditionFound(KeyCondition.notEnabled(topic));
+        }
+    }
+
+    /** Passes a field, and returns whether it begins with this ASCII text. */
+    private boolean startsWith(String field, int length, String text) throws IOException {
+        int read = 0;
+        boolean matches = length >= text.length() && length <= remaining();
+        while (matches && read < text.length()) {
+            matches = nextByte() == text.charAt(read++);
+        }
+        skip(field, length - read, NULL_LENGTH);
+        return matches;
     }
 
     private long remaining() {

@@ -86,6 +86,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on, a node may keep several replication links to another. */
     public static final int SEVERAL_LINKS = 15;
 
+    /** From this level on, a topic can have conditions on single keys (T31). */
+    public static final int KEY_CONDITIONS = 15;
+
     /** A node whose software supports this level knows the command {@code RaiseToBaseline}, whatever the cluster's level is. */
     public static final int SKIPPING_RAISE = 15;
 

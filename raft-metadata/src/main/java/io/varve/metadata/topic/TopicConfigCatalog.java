@@ -32,6 +32,7 @@ public final class TopicConfigCatalog {
     public static final String DELETION_PROTECTION = "deletion.protection";
     public static final String DURABILITY = "durability";
     public static final String INDEX_INTERVAL_BYTES = "index.interval.bytes";
+    public static final String KEY_CONDITIONS = "key.conditions";
     public static final String MAX_COMPACTION_LAG_MS = "max.compaction.lag.ms";
     public static final String MAX_MESSAGE_BYTES = "max.message.bytes";
     public static final String MESSAGE_TIMESTAMP_AFTER_MAX_MS = "message.timestamp.after.max.ms";
@@ -136,6 +137,15 @@ public final class TopicConfigCatalog {
         add(levels, FeatureRange.SAFE_DEFAULTS, PartitionIncrease.KEY);
         add(levels, FeatureRange.SAFE_DEFAULTS, DeadLetterTopics.SOURCES);
         add(levels, FeatureRange.SAFE_DEFAULTS, uncleanRecovery(CAUTIOUS, BALANCED, MANUAL));
+        add(
+                levels,
+                FeatureRange.KEY_CONDITIONS,
+                words(
+                        KEY_CONDITIONS,
+                        List.of("false", "true"),
+                        "Whether a writer can store a record only if its key has not changed. Every record must then have a key and be in"
+                                + " the partition of its murmur2 hash, and the topic cannot gain partitions. A new topic with this config has"
+                                + " no retention limit, unless its request sets one. Kafka has no such config."));
         return Collections.unmodifiableNavigableMap(levels);
     }
 
@@ -390,6 +400,10 @@ public final class TopicConfigCatalog {
         return "true".equals(topic.configs().get(DELETION_PROTECTION));
     }
 
+    public static boolean hasKeyConditions(Map<String, String> configs) {
+        return "true".equals(configs.get(KEY_CONDITIONS));
+    }
+
     /** Returns whether the cleanup policy includes {@code compact}. */
     public static boolean isCompacted(TopicImage topic) {
         return value(topic, CLEANUP_POLICY).contains("compact");
@@ -404,6 +418,7 @@ public final class TopicConfigCatalog {
             case DURABILITY -> "never: it can be set only when the topic is created";
             case INDEX_INTERVAL_BYTES -> "with the next segment";
             case COMPRESSION_TYPE,
+                    KEY_CONDITIONS,
                     MAX_MESSAGE_BYTES,
                     MESSAGE_TIMESTAMP_AFTER_MAX_MS,
                     MESSAGE_TIMESTAMP_BEFORE_MAX_MS,

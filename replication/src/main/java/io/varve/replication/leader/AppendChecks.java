@@ -173,30 +173,39 @@ final class AppendChecks {
                 epoch.withPartition("the append expects the end offset " + expected + ", but the log ends at " + end),
                 AppendResult.NO_TIME,
                 end);
-        if (expected > end || end <= epoch.acks.highWatermark()) {
+        if (expected > end) {
+            append.reject(refusal);
+        } else {
+            refuseWhenCommitted(append, refusal, pendingAppends);
+        }
+    }
+
+    /** T28, T36: a refusal is final only if the records before its end offset cannot be truncated. It releases the chunk. */
+    void refuseWhenCommitted(Append append, AppendResult.Rejected refusal, PendingAppends pendingAppends) {
+        long end = refusal.endOffset();
+        if (end <= epoch.acks.highWatermark()) {
             append.reject(refusal);
             return;
         }
         append.chunk().release();
         AppendCompletion completion = append.completion();
-        // T28: the refusal is final only if the conflicting records cannot be truncated.
         pendingAppends
                 .until(AckLevel.ALL)
                 .add(
-                        expected,
+                        end - 1,
                         end,
                         AppendResult.NO_TIME,
                         append.deadlineNanos(),
                         result -> completion.onResult(
                                 result instanceof AppendResult.Indeterminate open
-                                        ? undecided(open.reason(), expected)
+                                        ? undecided(open.reason(), end - 1)
                                         : refusal));
     }
 
     private AppendResult.Rejected undecided(RejectReason reason, long offset) {
         return epoch.rejection(
                 reason == RejectReason.NOT_ENOUGH_REPLICAS_AFTER_APPEND ? RejectReason.NOT_ENOUGH_REPLICAS : reason,
-                "another batch is at the expected offset " + offset
-                        + ", but it is not committed yet; retry the append");
+                "the condition depends on the record at offset " + offset
+                        + ", which is not committed yet; retry the append");
     }
 }

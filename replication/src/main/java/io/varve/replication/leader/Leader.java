@@ -306,6 +306,7 @@ public final class Leader {
     /** Ends the leadership permanently. Pending appends are completed as indeterminate. */
     public void stop(RejectReason reason, String detail) {
         appender.rejectHeld(reason, detail);
+        appender.stop();
         followers.stop();
         trims.failAll(reason, detail);
         // The next leader may keep these batches, or give their offsets to others (P5).

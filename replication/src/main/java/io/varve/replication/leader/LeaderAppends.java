@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.replication.leader;
 
+import io.varve.record.BatchHeader;
 import io.varve.record.CoordinatorPosition;
 import io.varve.record.TransactionMarker;
 import io.varve.replication.AckLevel;
@@ -31,6 +32,7 @@ final class LeaderAppends {
     private final InFlight uncommitted;
     private final PendingAppends pendingAppends;
     private final AppendChecks checks;
+    private final KeyConditions keyConditions;
     private ReplicaSettings settings;
     private @Nullable HeldAppends held; // Most partitions never see a transaction.
 
@@ -51,6 +53,7 @@ final class LeaderAppends {
         this.uncommitted = uncommitted;
         this.pendingAppends = pendingAppends;
         this.checks = new AppendChecks(epoch, uncommitted);
+        this.keyConditions = new KeyConditions(epoch, producers);
     }
 
     void configure(ReplicaSettings changed) {
@@ -194,6 +197,8 @@ final class LeaderAppends {
                 && append.expectedEndOffset() != log.stagedEndOffset()) {
             // Another writer has appended since this one read the end of the log (T25).
             checks.refuseConditional(append, pendingAppends, epoch.mayBeDeposed());
+        } else if (keyConditions.refusal(append.keys()) instanceof AppendResult.Rejected conflict) {
+            checks.refuseWhenCommitted(append, conflict, pendingAppends);
         } else {
             assignAndStage(append, latestMillis);
             Transaction opened = admission == null ? null : producers.openTransaction(producerId);
@@ -228,6 +233,9 @@ final class LeaderAppends {
         int recordCount = chunk.recordCount();
         int sizeBytes = chunk.sizeBytes();
         boolean isTransactional = chunk.isTransactional();
+        if (!isTransactional || !BatchHeader.isControl(chunk.nioBuffer(), 0)) { // A marker changes no key.
+            keyConditions.staging(append.keys());
+        }
         // The log has failed, and logFailed() will report how far it was written and flushed.
         if (!(isTransactional ? stageTransactional(chunk, nowMillis) : log.stage(chunk))) {
             append.completion()
@@ -288,6 +296,10 @@ final class LeaderAppends {
         if (held != null) {
             held.rejectAll(reason, detail);
         }
+    }
+
+    void stop() {
+        keyConditions.release();
     }
 
     boolean hasHeld() {

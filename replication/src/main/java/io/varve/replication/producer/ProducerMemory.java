@@ -46,6 +46,7 @@ public final class ProducerMemory {
     private record Candidate(long key, ProducerStates states) {}
 
     private final StateMemory pool;
+    final KeyTableMemory keyTables;
     private final long minIdleMillis;
     private final long overdraftBytes;
     private final ProducerTurnover turnover;
@@ -72,6 +73,7 @@ public final class ProducerMemory {
 
     private ProducerMemory(StateMemory pool, Duration minIdle) {
         this.pool = pool;
+        this.keyTables = new KeyTableMemory(pool);
         this.minIdleMillis = minIdle.toMillis();
         this.overdraftBytes = Math.max(MIB, pool.limitBytes() / 16);
         this.turnover = new ProducerTurnover(minIdleMillis);

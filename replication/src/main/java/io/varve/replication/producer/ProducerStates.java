@@ -273,6 +273,11 @@ public final class ProducerStates {
         charge();
     }
 
+    /** Returns the memory for key tables on the node that this state is charged to. */
+    public synchronized KeyTableMemory keyTables() {
+        return memory == null ? new KeyTableMemory(StateMemory.unbounded()) : memory.keyTables;
+    }
+
     /** Ends the charge. The state stays readable. */
     public synchronized void release() {
         if (memory != null && account != null) {

@@ -442,7 +442,9 @@ final class Redrive {
     /** A unary append compresses nothing, so a record that may fit only compressed takes the way of dead letters, which validates no schema. */
     private CompletableFuture<?> append(TopicImage topic, AppendRequest append) {
         long limitBytes = TopicConfigCatalog.number(topic, TopicConfigCatalog.MAX_MESSAGE_BYTES);
-        if (append.getSerializedSize() > limitBytes / 2 && !SchemaConfigs.validates(topic.configs())) {
+        if (append.getSerializedSize() > limitBytes / 2
+                && !SchemaConfigs.validates(topic.configs())
+                && !TopicConfigCatalog.hasKeyConditions(topic.configs())) {
             var copies = append.getRecordsList().stream().map(DeadLetter::of).toList();
             ByteBuffer batch = DeadLetter.batchOf(copies, data.clock().currentTimeMillis(), limitBytes);
             if (batch.remaining() <= limitBytes) {

@@ -13,6 +13,7 @@ import io.varve.queue.core.QueuePartition;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
+import io.varve.record.KeyCondition;
 import io.varve.record.LargeRecords;
 import io.varve.record.RecordHeader;
 import io.varve.record.Sizes;
@@ -62,7 +63,9 @@ public record DeadLetter(@Nullable ByteBuffer key, @Nullable ByteBuffer value, L
         DeadLetter copyOf(DeadRecord dead, StoredRecord original) {
             List<RecordHeader> headers = new ArrayList<>();
             for (io.varve.proto.v1.RecordHeader header : original.getHeadersList()) {
-                if (!header.getKey().equals(DeadLetterHeaders.OMITTED)) { // It would describe this copy.
+                // The first would describe this copy, and the second would fail its redrive (T39).
+                if (!header.getKey().equals(DeadLetterHeaders.OMITTED)
+                        && !header.getKey().equals(KeyCondition.HEADER)) {
                     headers.add(new RecordHeader(header.getKey(), buffer(header.hasValue(), header.getValue())));
                 }
             }

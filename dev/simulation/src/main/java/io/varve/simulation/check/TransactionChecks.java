@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.check;
 
+import io.varve.record.BatchKeys;
 import io.varve.storage.LogId;
 import io.varve.transaction.machine.ProducerIdAndEpoch;
 import java.nio.ByteBuffer;
@@ -14,6 +15,7 @@ final class TransactionChecks implements TransactionEvents {
     private final AtomicTransactions atomicity;
     private final CommittedReads reads;
     private final ConditionsHold conditions;
+    private final KeysUnchanged keys;
     private final TransactionsEnd liveness;
     private boolean haveFaultsEnded;
 
@@ -23,12 +25,13 @@ final class TransactionChecks implements TransactionEvents {
         this.atomicity = new AtomicTransactions(evidence);
         this.reads = new CommittedReads(evidence);
         this.conditions = new ConditionsHold(evidence);
+        this.keys = new KeysUnchanged(evidence);
         this.liveness = new TransactionsEnd(evidence);
     }
 
     /** Returns the others, followed by the invariants of transactions. */
     List<Invariant> after(List<Invariant> others) {
-        return Stream.concat(others.stream(), Stream.of(atomicity, reads, conditions))
+        return Stream.concat(others.stream(), Stream.of(atomicity, reads, conditions, keys))
                 .toList();
     }
 
@@ -114,6 +117,16 @@ final class TransactionChecks implements TransactionEvents {
     @Override
     public void conditionRefused(LogId id, long batchId) {
         conditions.conditionRefused(evidence.partition(id), batchId);
+    }
+
+    @Override
+    public void keysSent(long batchId, BatchKeys sent) {
+        keys.sent(batchId, sent);
+    }
+
+    @Override
+    public void keysAnswered(int writer, LogId id, long batchId, boolean isStored) {
+        keys.answered(writer, id, batchId, isStored, haveFaultsEnded);
     }
 
     @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.simulation.check;
 
+import io.varve.record.BatchKeys;
 import io.varve.storage.LogId;
 import io.varve.transaction.machine.ProducerIdAndEpoch;
 import java.nio.ByteBuffer;
@@ -50,6 +51,12 @@ public interface TransactionEvents {
 
     /** A conditional batch got a final refusal (T28). */
     void conditionRefused(LogId id, long batchId);
+
+    /** A batch of a writer of keys is sent. */
+    void keysSent(long batchId, BatchKeys keys);
+
+    /** Such a batch is stored, or got a final refusal (T36). */
+    void keysAnswered(int writer, LogId id, long batchId, boolean isStored);
 
     /** Whether a permitted loss has removed the transaction's decision, its offsets or their marker. */
     boolean isLost(int transaction);

@@ -62,7 +62,7 @@ final class BatchWriter {
         return build(partition, none, BatchHeader.NO_SEQUENCE, false, count, labels);
     }
 
-    private Built build(
+    Built build(
             LogId partition,
             ProducerIdAndEpoch producer,
             int sequence,

@@ -9,6 +9,7 @@ import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.node.registration.ProducerIdBlocks;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.record.BatchCheck;
+import io.varve.record.BatchKeys;
 import io.varve.replication.AckLevel;
 import io.varve.replication.Append;
 import io.varve.replication.AppendCompletion;
@@ -28,6 +29,7 @@ import io.varve.simulation.client.ClientAnswer;
 import io.varve.simulation.client.ClientRequest;
 import io.varve.simulation.client.NodeErrors;
 import io.varve.simulation.client.NodeFront;
+import io.varve.simulation.client.SimKeys;
 import io.varve.storage.Chunk;
 import io.varve.storage.LogId;
 import java.nio.ByteBuffer;
@@ -94,7 +96,9 @@ final class FrontDoor implements NodeFront {
         // A delayed attempt of a refused conditional batch looks like a duplicate of the batch that reused its sequence
         // (T28). Its producer no
         // longer listens, so only the answers that arrive are checked.
-        boolean isChecked = expectedEnd == Append.ANY_OFFSET;
+        BatchKeys keys = SimKeys.of(bytes, batchId);
+        boolean isChecked = expectedEnd == Append.ANY_OFFSET
+                && (keys == null || keys.conditions().isEmpty());
         AppendCompletion completion = result -> {
             if (result instanceof AppendResult.Appended appended && node.isAlive() && isChecked) {
                 // Refused in any other epoch; of one that named none nobody can say more than this.
@@ -108,7 +112,15 @@ final class FrontDoor implements NodeFront {
             }
         };
         partition.append(new Append(
-                chunk, request.acks(), request.leaderEpoch(), deadline, completion, false, admission, expectedEnd));
+                chunk,
+                request.acks(),
+                request.leaderEpoch(),
+                deadline,
+                completion,
+                false,
+                admission,
+                expectedEnd,
+                keys));
     }
 
     private ClientAnswer missing(LogId id) {

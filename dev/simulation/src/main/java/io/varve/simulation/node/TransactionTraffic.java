@@ -10,6 +10,7 @@ import io.varve.simulation.client.RoutedCalls;
 import io.varve.simulation.client.SharedTopics;
 import io.varve.simulation.client.SimCommittedReader;
 import io.varve.simulation.client.SimConditionalAppender;
+import io.varve.simulation.client.SimKeyWriter;
 import io.varve.simulation.client.SimOperator;
 import io.varve.simulation.client.SimTransactionalProducer;
 import io.varve.simulation.engine.Shape;
@@ -62,6 +63,8 @@ final class TransactionTraffic {
         start("transformer-", random.nextBoolean(), name(GroupSettings.TOPIC, "transformers-", random), random);
         new SimCommittedReader(newClient(), topics, events).start();
         new SimConditionalAppender(newClient(), topics, FIRST_PRODUCER - 1, world.checker(), events).start();
+        new SimKeyWriter(newClient(), topics, FIRST_PRODUCER - 2, world.checker(), events).start();
+        new SimKeyWriter(newClient(), topics, FIRST_PRODUCER - 3, world.checker(), events).start();
         world.scheduler().at(shape.calmNanos(), "transactions are calm", topics::calm);
         world.scheduler().at(shape.faultsEndNanos(), "transactions must resume", events::faultsEnded);
         long deadline = shape.faultsEndNanos() + SimTransactionalProducer.TIMEOUT_MAX_MILLIS * MILLI + GRACE_NANOS;

@@ -8,6 +8,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.netty.buffer.ByteBufAllocator;
 import io.varve.broker.data.DataPlane;
+import io.varve.broker.data.KeySearch;
 import io.varve.broker.data.ReadSession;
 import io.varve.broker.security.Caller;
 import io.varve.grpc.call.CallContext;
@@ -57,6 +58,9 @@ public final class DataServices implements AutoCloseable {
                 new ServiceBinder(RecordServiceGrpc.getServiceDescriptor(), calls)
                                 .untimed(RecordServiceGrpc.getAppendMethod(), plane.appends()::append)
                                 .untimed(RecordServiceGrpc.getAppendIfMethod(), plane.appends()::appendIf)
+                                .async(
+                                        RecordServiceGrpc.getGetMethod(),
+                                        (caller, request) -> KeySearch.start(plane, caller, request))
                                 .stream(RecordServiceGrpc.getReadMethod(), this::read)
                                 .bindService());
     }

@@ -78,6 +78,7 @@ public final class Codes {
         return switch (reason) {
             case ERROR_REASON_DISK_FULL -> Errors.KAFKA_STORAGE_ERROR;
             case ERROR_REASON_THROTTLING_QUOTA_EXCEEDED -> Errors.REQUEST_TIMED_OUT;
+            case ERROR_REASON_KEY_CONFLICT -> Errors.POLICY_VIOLATION; // No client retries it, or stops because of it.
             case ERROR_REASON_LEADER_NOT_AVAILABLE,
                     ERROR_REASON_NETWORK_EXCEPTION,
                     ERROR_REASON_FENCED_LEADER_EPOCH,
