@@ -140,6 +140,12 @@ public interface Consumer<K, V> extends AutoCloseable {
     long position(TopicPartition partition);
 
     /**
+     * Returns the {@link #position} as the condition for {@link ProducerRecord#ifUnchangedSince}. After a seek to an
+     * offset, the consumer must read a record before a leader accepts it.
+     */
+    ReadPosition readPosition(TopicPartition partition);
+
+    /**
      * Commits the positions of all assigned partitions, which marks every record that {@link #poll} has returned as
      * processed. Blocks until the commit is stored, for up to the request timeout.
      *

@@ -8,6 +8,7 @@ import io.varve.client.internal.TransactionSettings;
 import io.varve.client.internal.consume.StreamConsumer;
 import io.varve.client.internal.listen.ListenerInvoker;
 import io.varve.client.internal.listen.ListeningSubscription;
+import io.varve.client.internal.listen.TransformerInvoker;
 import io.varve.client.internal.listen.TransformingSubscription;
 import java.time.Duration;
 import java.util.Collection;
@@ -172,12 +173,22 @@ public final class ConsumerBuilder<K, V> {
      * @throws IllegalArgumentException if no group is set, or a setting is out of range
      */
     public Subscription listen(Collection<String> topics, RecordListener<K, V> listener, Listen how) {
+        return listenInBatches(
+                topics, records -> listener.onRecord(records.get(0)), new Batching(1, Duration.ZERO), how);
+    }
+
+    /**
+     * Starts a subscription like {@link #listen(Collection, RecordListener, Listen)} that passes several records to each call. A record that
+     * cannot be deserialized fails alone. The subscription holds up to two batches for each thread in memory, in addition to one poll.
+     */
+    public Subscription listenInBatches(
+            Collection<String> topics, BatchListener<K, V> listener, Batching batching, Listen how) {
         ConsumerSettings settings = settings();
         if (settings.group() == null) {
             throw new IllegalArgumentException(
                     "listen requires a consumer group to store its committed offsets: set group(...)");
         }
-        ListenerInvoker<K, V> handler = new ListenerInvoker<>(keySerde, valueSerde, listener, how.onError());
+        ListenerInvoker<K, V> handler = new ListenerInvoker<>(keySerde, valueSerde, listener, batching);
         return new ListeningSubscription(
                 context, settings, topics, how, handler, () -> producers.get().build());
     }
@@ -214,6 +225,26 @@ public final class ConsumerBuilder<K, V> {
             ProducerBuilder<OK, OV> output,
             Transformer<K, V, OK, OV> transformer,
             Duration commitInterval) {
+        return transform(topics, output, transformer, commitInterval, Retry.NONE);
+    }
+
+    /** Starts a transformation of one topic that commits every 100 ms, and applies a policy to the records that fail. */
+    public <OK, OV> Subscription transform(
+            String topic, ProducerBuilder<OK, OV> output, Transformer<K, V, OK, OV> transformer, Retry onError) {
+        return transform(List.of(topic), output, transformer, Duration.ofMillis(100), onError);
+    }
+
+    /**
+     * Starts a transformation like {@link #transform(Collection, ProducerBuilder, Transformer, Duration)}, but applies a policy to a record for
+     * which the transformer throws, or which cannot be deserialized. The output of a failed call is discarded, and all partitions wait during a
+     * retry. A dead letter is written outside the transaction, so a crash can repeat it.
+     */
+    public <OK, OV> Subscription transform(
+            Collection<String> topics,
+            ProducerBuilder<OK, OV> output,
+            Transformer<K, V, OK, OV> transformer,
+            Duration commitInterval,
+            Retry onError) {
         String id = group;
         if (id == null) {
             throw new IllegalArgumentException(
@@ -238,9 +269,16 @@ public final class ConsumerBuilder<K, V> {
                 context,
                 id,
                 topics,
-                new StreamConsumer<>(context, settings, keySerde, valueSerde),
+                new StreamConsumer<>(context, settings, Serde.bytes(), Serde.bytes()),
                 producer,
-                transformer,
+                new TransformerInvoker<>(
+                        context,
+                        id,
+                        keySerde,
+                        valueSerde,
+                        transformer,
+                        onError,
+                        () -> producers.get().build()),
                 commitInterval,
                 transactions.timeout());
     }

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client;
 
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +25,15 @@ public record ConsumerRecord<K, V>(
         @Nullable K key,
         @Nullable V value,
         List<Header> headers) {
+
+    /** Returns the value of the last header with this name as UTF-8 text, or nothing if there is none or its value is null. */
+    public Optional<String> header(String name) {
+        return headers.reversed().stream()
+                .filter(header -> header.key().equals(name))
+                .findFirst()
+                .map(Header::value)
+                .map(bytes -> new String(bytes, StandardCharsets.UTF_8));
+    }
 
     /** Returns the topic and partition that the record was read from. */
     public TopicPartition topicPartition() {

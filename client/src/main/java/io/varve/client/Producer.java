@@ -68,6 +68,9 @@ public interface Producer<K, V> extends AutoCloseable {
      * with {@link io.varve.client.errors.OffsetOutOfRangeException} if it has not reached it. A retry by the producer
      * never conflicts with its own first attempt.
      *
+     * <p>A condition on a key fails with {@link io.varve.client.errors.KeyConflictException} instead, possibly before
+     * earlier records complete. Appends for different keys share batches, and the refusal of one does not fail the others.
+     *
      * @throws IllegalStateException if the producer is closed, is not idempotent, or has a transactional id
      */
     CompletableFuture<RecordMetadata> sendIf(ConditionalAppend<K, V> append);

@@ -85,6 +85,14 @@ public record ProducerRecord<K, V>(
         return new ConditionalAppend<>(offset, List.of(this));
     }
 
+    /**
+     * Returns an append of this record that succeeds only if its key has no record at or after the position. The topic
+     * needs {@code key.conditions=true}. See {@link Producer#sendIf}.
+     */
+    public ConditionalAppend<K, V> ifUnchangedSince(ReadPosition position) {
+        return new ConditionalAppend<>(position.offset(), List.of(this), position);
+    }
+
     /** Returns a copy with an additional header. */
     public ProducerRecord<K, V> header(Header header) {
         List<Header> more = new ArrayList<>(headers);

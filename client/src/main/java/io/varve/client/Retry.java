@@ -2,18 +2,22 @@
 package io.varve.client;
 
 import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
 
 /**
- * The policy that a {@link Subscription} applies when its listener throws an exception. <i>Immutable.</i>
+ * The policy that a {@link Subscription} applies when its listener or transformer throws an exception. <i>Immutable.</i>
  *
  * @param times the maximum number of retries after the first attempt
  * @param firstPause the backoff before the first retry; it doubles with each retry, up to one minute
  * @param then the action after the last attempt has failed
  * @param deadLetterTopic the topic for {@link Then#DEAD_LETTER}; otherwise empty
+ * @param notRetried the exceptions to which that action applies at once
  */
-public record Retry(int times, Duration firstPause, Then then, String deadLetterTopic) {
+public record Retry(
+        int times, Duration firstPause, Then then, String deadLetterTopic, Set<Class<? extends Throwable>> notRetried) {
     /** Neither retries nor skips: the first exception ends the subscription. */
-    public static final Retry NONE = new Retry(0, Duration.ZERO, Then.STOP, "");
+    public static final Retry NONE = new Retry(0, Duration.ZERO, Then.STOP, "", Set.of());
 
     /** The action after the last attempt to process a record has failed. */
     public enum Then {
@@ -29,6 +33,7 @@ public record Retry(int times, Duration firstPause, Then then, String deadLetter
     }
 
     public Retry {
+        notRetried = Set.copyOf(notRetried);
         if (times < 0 || firstPause.isNegative()) {
             throw new IllegalArgumentException(
                     "times " + times + " and firstPause " + firstPause + " must not be negative");
@@ -45,7 +50,7 @@ public record Retry(int times, Duration firstPause, Then then, String deadLetter
      * @throws IllegalArgumentException if an argument is negative
      */
     public static Retry exponential(int times, Duration firstPause) {
-        return new Retry(times, firstPause, Then.STOP, "");
+        return new Retry(times, firstPause, Then.STOP, "", Set.of());
     }
 
     /**
@@ -59,14 +64,30 @@ public record Retry(int times, Duration firstPause, Then then, String deadLetter
      * {@code varve.dlq.message} (up to 1,000 characters). If the topic refuses the record's size or content, the dead
      * letter has only these headers, and {@code varve.dlq.omitted}.
      *
+     * <p>The subscription also reads the topic {@code redrive.GROUP}, once {@code varve group redrive} has created it. Its records reach the
+     * listener with their original topic, partition, offset and timestamp.
+     *
      * @throws IllegalArgumentException if the topic name is empty
      */
     public Retry thenDeadLetter(String topic) {
-        return new Retry(times, firstPause, Then.DEAD_LETTER, topic);
+        return new Retry(times, firstPause, Then.DEAD_LETTER, topic, notRetried);
     }
 
     /** Returns a copy that skips a record after its last attempt. */
     public Retry thenSkip() {
-        return new Retry(times, firstPause, Then.SKIP, "");
+        return new Retry(times, firstPause, Then.SKIP, "", notRetried);
+    }
+
+    /**
+     * Returns a copy that does not retry after these exceptions, their subclasses, or an exception that one of them has caused. A record
+     * that cannot be deserialized is never retried.
+     */
+    @SafeVarargs
+    public final Retry notFor(Class<? extends Throwable>... types) {
+        Set<Class<? extends Throwable>> all = new HashSet<>(notRetried);
+        for (Class<? extends Throwable> type : types) {
+            all.add(type);
+        }
+        return new Retry(times, firstPause, then, deadLetterTopic, all);
     }
 }

@@ -3,6 +3,7 @@ package io.varve.client;
 
 import io.varve.client.internal.ClientContext;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -33,6 +34,15 @@ public interface Subscription extends AutoCloseable {
      * @throws IllegalStateException if the method is called from the listener, where it would wait for itself
      */
     boolean drain(Duration timeout);
+
+    /** Returns whether {@link #pause} or {@link #drain} was called, and {@link #resume} was not called since. */
+    boolean isPaused();
+
+    /**
+     * Returns what keeps records waiting: a record that is being retried, a call that has run for more than a minute, or a failure to read. The
+     * jobs of a queue do not wait for each other, so its worker returns nothing.
+     */
+    Optional<String> blockedBy();
 
     /** Returns a snapshot of the subscription's counters. */
     SubscriptionStats stats();

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client;
 
+import io.varve.record.Murmur2;
+
 /**
  * A topic name and a partition number. <i>Immutable.</i>
  *
@@ -25,6 +27,16 @@ public record TopicPartition(String topic, int partition) {
      */
     public static TopicPartition of(String topic, int partition) {
         return new TopicPartition(topic, partition);
+    }
+
+    /**
+     * Returns the partition to which producers send a key. It is the same as with Kafka's Java client.
+     *
+     * @param key the serialized key
+     * @param partitionCount the topic's number of partitions, such as the size of {@link Producer#partitionsFor}
+     */
+    public static TopicPartition ofKey(String topic, byte[] key, int partitionCount) {
+        return new TopicPartition(topic, Murmur2.partitionOf(key, partitionCount));
     }
 
     @Override

@@ -9,7 +9,7 @@ public interface Transformer<K, V, OK, OV> {
      * transaction, so only what it sends to {@code out} takes effect exactly once.
      *
      * @param out the destination, which is valid until this method returns
-     * @throws Exception to abort the transaction and end the subscription
+     * @throws Exception to apply the retry policy, which by default aborts the transaction and ends the subscription
      */
     void transform(ConsumerRecord<K, V> record, Output<OK, OV> out) throws Exception;
 

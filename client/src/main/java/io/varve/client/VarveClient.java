@@ -3,13 +3,18 @@ package io.varve.client;
 
 import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.ClientSettings;
+import io.varve.client.internal.ConsumerSettings;
 import io.varve.client.internal.NodeAddress;
 import io.varve.client.internal.admin.GrpcAdmin;
 import io.varve.client.internal.admin.GrpcSchemaRegistry;
 import io.varve.client.internal.send.StreamProducer;
+import io.varve.client.internal.table.FoldedEvents;
+import io.varve.client.internal.table.LatestValues;
+import io.varve.client.internal.table.TableSource;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,6 +73,47 @@ public final class VarveClient implements AutoCloseable {
     /** Returns a builder for a worker of a queue that deserializes keys and values with the given serdes. */
     public <K, V> QueueConsumerBuilder<K, V> queueConsumer(Serde<K> keySerde, Serde<V> valueSerde) {
         return new QueueConsumerBuilder<>(context, keySerde, valueSerde);
+    }
+
+    /** Starts to load the latest value of each key of a topic. This method does not block. */
+    public <K, V> Table<K, V> table(String topic, Serde<K> keySerde, Serde<V> valueSerde) {
+        return table(topic, keySerde, valueSerde, TableOptions.DEFAULT);
+    }
+
+    /** As {@link #table(String, Serde, Serde)}, with options. */
+    public <K, V> Table<K, V> table(String topic, Serde<K> keySerde, Serde<V> valueSerde, TableOptions options) {
+        return new LatestValues<>(source(topic, options), keySerde, valueSerde);
+    }
+
+    /**
+     * Starts to fold the events of each key of a topic. This method does not block.
+     *
+     * @param fold returns the state after an event. It must not change the state that it receives, which other threads may be reading
+     */
+    public <K, E, S> FoldedTable<K, E, S> fold(
+            String topic, Serde<K> keySerde, Serde<E> eventSerde, S initial, BiFunction<S, E, S> fold) {
+        return fold(topic, keySerde, eventSerde, initial, fold, TableOptions.DEFAULT);
+    }
+
+    /** As {@link #fold(String, Serde, Serde, Object, BiFunction)}, with options. */
+    public <K, E, S> FoldedTable<K, E, S> fold(
+            String topic,
+            Serde<K> keySerde,
+            Serde<E> eventSerde,
+            S initial,
+            BiFunction<S, E, S> fold,
+            TableOptions options) {
+        return new FoldedEvents<>(source(topic, options), keySerde, eventSerde, initial, fold);
+    }
+
+    private TableSource source(String topic, TableOptions options) {
+        ConsumerSettings reading = consumer()
+                .startFrom(Start.EARLIEST)
+                .onOutOfRange(OutOfRange.FAIL)
+                .maxPollRecords(5_000)
+                .settings();
+        return new TableSource(
+                context, topic, options, reading, () -> producer().build());
     }
 
     /** Returns the administrative client. Every call returns the same instance. */

@@ -8,6 +8,7 @@ import io.varve.client.Subscription;
 import io.varve.client.SubscriptionStats;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
@@ -63,6 +64,16 @@ class VarveListenersTest {
 
         FakeSubscription() {
             events.add("open");
+        }
+
+        @Override
+        public boolean isPaused() {
+            return false;
+        }
+
+        @Override
+        public Optional<String> blockedBy() {
+            return Optional.empty();
         }
 
         @Override

@@ -10,6 +10,7 @@ import io.varve.client.ErrorCode;
 import io.varve.client.OffsetAndMetadata;
 import io.varve.client.OffsetAndTimestamp;
 import io.varve.client.ProducerRecord;
+import io.varve.client.ReadPosition;
 import io.varve.client.RebalanceListener;
 import io.varve.client.Start;
 import io.varve.client.TopicPartition;
@@ -305,6 +306,11 @@ public final class MockConsumer<K, V> implements Consumer<K, V> {
     public synchronized long position(TopicPartition partition) {
         requireAssigned(partition);
         return Objects.requireNonNull(positions.get(partition));
+    }
+
+    @Override
+    public ReadPosition readPosition(TopicPartition partition) {
+        return new ReadPosition(partition.topic(), "A".repeat(22), partition.partition(), position(partition), 0);
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.varve.client.ErrorDetails;
 import io.varve.client.Outcome;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveException;
+import io.varve.client.errors.KeyConflictException;
 import io.varve.client.errors.OffsetMismatchException;
 import io.varve.client.errors.OffsetOutOfRangeException;
 import io.varve.client.errors.ProducerFencedException;
@@ -62,6 +63,18 @@ public final class MockErrors {
                 Map.of("expected", Long.toString(expected), "actual", Long.toString(actual)),
                 null);
         return grown ? new OffsetMismatchException(details) : new OffsetOutOfRangeException(details);
+    }
+
+    static VarveException keyConflict(TopicPartition partition, long offset, long readOffset) {
+        return new KeyConflictException(new ErrorDetails(
+                ErrorCode.ABORTED,
+                "KEY_CONFLICT",
+                "partition " + partition + ": the key has changed since offset " + offset,
+                "",
+                false,
+                Outcome.NOT_APPLIED,
+                Map.of("readOffset", Long.toString(readOffset)),
+                null));
     }
 
     static ErrorDetails refusal(ErrorCode code, String reason, String message) {

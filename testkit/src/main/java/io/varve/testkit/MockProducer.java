@@ -8,6 +8,7 @@ import io.varve.client.PartitionInfo;
 import io.varve.client.Producer;
 import io.varve.client.ProducerMetrics;
 import io.varve.client.ProducerRecord;
+import io.varve.client.ReadPosition;
 import io.varve.client.RecordMetadata;
 import io.varve.client.SendCallback;
 import io.varve.client.Serde;
@@ -18,6 +19,7 @@ import io.varve.client.errors.InvalidRequestException;
 import io.varve.client.errors.SerializationException;
 import io.varve.client.internal.SendFailures;
 import io.varve.record.Murmur2;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -61,6 +63,7 @@ public final class MockProducer<K, V> implements Producer<K, V> {
     private long sent;
     private long failed;
     private long bytes;
+    private final Map<List<?>, Long> keyEnds = new HashMap<>();
     private boolean holds;
     private boolean closed;
 
@@ -220,7 +223,12 @@ public final class MockProducer<K, V> implements Producer<K, V> {
             TopicPartition partition = TopicPartition.of(
                     append.records().get(0).topic(), sends.get(0).partition());
             long end = endOffsets.getOrDefault(partition, 0L);
-            if (end != append.expectedOffset()) {
+            ReadPosition position = append.unchangedSince();
+            long keyEnd = keyEnds.getOrDefault(keyOf(append.records().get(0)), 0L);
+            if (position != null && keyEnd > position.offset()) {
+                throw MockErrors.keyConflict(partition, position.offset(), keyEnd);
+            }
+            if (position == null && end != append.expectedOffset()) {
                 throw MockErrors.unexpectedEnd(partition, append.expectedOffset(), end);
             }
             sends.forEach(send -> send.outcome().complete(store(send)));
@@ -370,6 +378,15 @@ public final class MockProducer<K, V> implements Producer<K, V> {
         }
     }
 
+    private List<?> keyOf(ProducerRecord<K, V> record) {
+        K key = record.key();
+        return key == null
+                ? List.of()
+                : List.of(
+                        record.topic(),
+                        ByteBuffer.wrap(keys.serialize(record.topic(), key).clone()));
+    }
+
     private RecordMetadata store(Send<K, V> send) {
         ProducerRecord<K, V> record = send.record();
         sent++;
@@ -381,6 +398,7 @@ public final class MockProducer<K, V> implements Producer<K, V> {
         }
         bytes += send.bytes();
         long end = endOffsets.merge(TopicPartition.of(record.topic(), send.partition()), 1L, Long::sum);
+        keyEnds.put(keyOf(record), end);
         return new RecordMetadata(
                 record.topic(),
                 send.partition(),

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -215,6 +216,16 @@ class QueueExecTest {
             } catch (Exception e) {
                 throw new CompletionException(e);
             }
+        }
+
+        @Override
+        public boolean isPaused() {
+            return false;
+        }
+
+        @Override
+        public Optional<String> blockedBy() {
+            return Optional.empty();
         }
 
         @Override

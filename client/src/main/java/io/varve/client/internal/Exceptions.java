@@ -36,6 +36,7 @@ import io.varve.client.errors.InvalidTimestampException;
 import io.varve.client.errors.InvalidTopicException;
 import io.varve.client.errors.InvalidTxnStateException;
 import io.varve.client.errors.InvalidTxnTimeoutException;
+import io.varve.client.errors.KeyConflictException;
 import io.varve.client.errors.LeaderNotAvailableException;
 import io.varve.client.errors.LogTruncationException;
 import io.varve.client.errors.NetworkException;
@@ -147,6 +148,7 @@ public final class Exceptions {
             Map.entry("TRANSACTIONAL_ID_NOT_FOUND", TransactionalIdNotFoundException::new),
             Map.entry("UNSTABLE_OFFSET_COMMIT", UnstableOffsetCommitException::new),
             Map.entry("OFFSET_MISMATCH", OffsetMismatchException::new),
+            Map.entry("KEY_CONFLICT", KeyConflictException::new),
             Map.entry("INVALID_RECORD_STATE", InvalidRecordStateException::new),
             Map.entry("NO_OFFSET_FOR_PARTITION", NoOffsetForPartitionException::new),
             Map.entry("SUBJECT_AUTHORIZATION_FAILED", AuthorizationException::new),

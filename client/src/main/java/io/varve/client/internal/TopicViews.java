@@ -33,7 +33,8 @@ public final class TopicViews {
                 topic.getMaxMessageBytes() > 0 ? topic.getMaxMessageBytes() : Integer.MAX_VALUE,
                 topic.getCompacted(),
                 topic.getDelayedDelivery(),
-                topic.getRetentionMs());
+                topic.getRetentionMs(),
+                topic.getKeyConditions());
         return new TopicView(topic.getName(), shape, null, Arrays.asList(leaders));
     }
 

@@ -12,6 +12,7 @@ import io.varve.client.ListedOffset;
 import io.varve.client.OffsetAndMetadata;
 import io.varve.client.OffsetAndTimestamp;
 import io.varve.client.Outcome;
+import io.varve.client.ReadPosition;
 import io.varve.client.RebalanceListener;
 import io.varve.client.Serde;
 import io.varve.client.Start;
@@ -28,6 +29,7 @@ import io.varve.client.internal.OffsetLookup;
 import io.varve.client.internal.messages.AbortMarkers;
 import io.varve.client.internal.messages.StorageErrors;
 import io.varve.client.internal.position.PartitionPosition;
+import io.varve.client.internal.position.Position;
 import io.varve.client.internal.position.ReaderCore;
 import io.varve.proto.v1.GroupSubscription;
 import java.time.Duration;
@@ -106,6 +108,15 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
         }
         // The topics are sorted, so that the same set does not look like a new subscription.
         subscribe(GroupSubscription.newBuilder().addAllTopics(new TreeSet<>(topics)), listener);
+    }
+
+    /** Also reads a topic that need not exist, nor be permitted. */
+    public void subscribe(Collection<String> topics, String optionalTopic, RebalanceListener listener) {
+        subscribe(
+                GroupSubscription.newBuilder()
+                        .addAllTopics(new TreeSet<>(topics))
+                        .setTopicPattern(optionalTopic.replace(".", "\\.")),
+                listener);
     }
 
     @Override
@@ -322,6 +333,17 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
             }
             return Objects.requireNonNull(wanted.position()).offset();
         });
+    }
+
+    @Override
+    public ReadPosition readPosition(TopicPartition partition) {
+        var unused = position(partition);
+        Position read = inside(() -> Objects.requireNonNull(core.get(partition).position()));
+        if (read.topicId().isEmpty()) {
+            throw new IllegalStateException(
+                    "the consumer has not read partition " + partition + " since its seek: poll first");
+        }
+        return read.in(partition);
     }
 
     @Override

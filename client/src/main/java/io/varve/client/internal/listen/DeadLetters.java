@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.listen;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.varve.client.Admin;
 import io.varve.client.ConsumerRecord;
 import io.varve.client.ErrorDetails;
@@ -20,6 +18,8 @@ import io.varve.client.internal.DeliveryTime;
 import io.varve.client.internal.Errors;
 import io.varve.client.internal.Exceptions;
 import io.varve.client.internal.admin.GrpcAdmin;
+import io.varve.client.internal.messages.RedriveTopic;
+import io.varve.record.KeyCondition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,7 +36,7 @@ import org.slf4j.LoggerFactory;
 /** Writes failed records to the dead-letter topic, with headers that describe their origin and the failure. <i>Thread-safe.</i> */
 final class DeadLetters implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(DeadLetters.class);
-    private static final String PREFIX = "varve.dlq.";
+    private static final String PREFIX = RedriveTopic.HEADER_PREFIX;
     private static final String OMITTED = PREFIX + "omitted";
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
     private static final int MESSAGE_CHARS = 1_000;
@@ -64,21 +65,23 @@ final class DeadLetters implements AutoCloseable {
         this.producers = producers;
     }
 
-    /** Creates the topic if it is missing, and fails the owner if that is refused. It does not block. */
-    void start(ClientContext client, ListenerInvoker.Owner owner) {
+    /** Creates the topic if it is missing, and reports a refusal. It does not block. */
+    void start(ClientContext client, Consumer<Throwable> onFailure) {
         context = client;
-        check(client, owner, false);
+        check(client, onFailure, false);
     }
 
     /** A refusal counts the second time, because a node may not know a new topic yet. */
-    private void check(ClientContext client, ListenerInvoker.Owner owner, boolean wasRefused) {
+    private void check(ClientContext client, Consumer<Throwable> onFailure, boolean wasRefused) {
         var unused = createIfMissing(client).exceptionally(failure -> {
             VarveException error = ClientContext.asVarveException(failure);
             if (wasRefused && !error.isRetriable()) {
-                owner.failed(explained("the dead-letter topic " + topic + " cannot be found or created", error));
+                onFailure.accept(explained("the dead-letter topic " + topic + " cannot be found or created", error));
             } else if (!closed) {
                 client.timer()
-                        .after(Cluster.UNKNOWN_TOPIC_GRACE.toNanos(), () -> check(client, owner, !error.isRetriable()));
+                        .after(
+                                Cluster.UNKNOWN_TOPIC_GRACE.toNanos(),
+                                () -> check(client, onFailure, !error.isRetriable()));
             }
             return null;
         });
@@ -220,6 +223,7 @@ final class DeadLetters implements AutoCloseable {
             // A dead-letter topic without delays would refuse a record that is not due yet.
             List<Header> headers = why == null ? DeliveryTime.without(record.headers()) : new ArrayList<>();
             headers.removeIf(header -> header.key().equals(OMITTED)); // It would describe this copy.
+            headers.removeIf(header -> header.key().equals(KeyCondition.HEADER)); // T39
             headers.add(Header.of(PREFIX + "topic", record.topic()));
             headers.add(Header.of(PREFIX + "partition", Integer.toString(record.partition())));
             headers.add(Header.of(PREFIX + "offset", Long.toString(record.offset())));
@@ -236,7 +240,7 @@ final class DeadLetters implements AutoCloseable {
                 value = needsKey ? new byte[0] : null; // Compaction would remove a tombstone.
             }
             if (needsKey) { // The key is unique, so that compaction removes no other dead letter for it.
-                key = (group + "/" + record.topicPartition() + "@" + record.offset()).getBytes(UTF_8);
+                key = RedriveTopic.substituteKey(group, record);
             }
             // The record gets a new timestamp, because retention could delete an old one at once.
             return new ProducerRecord<>(topic, null, null, key, value, headers);

@@ -1,53 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.client.internal.listen;
 
+import io.varve.client.BatchListener;
+import io.varve.client.Batching;
 import io.varve.client.ConsumerRecord;
-import io.varve.client.ErrorCode;
-import io.varve.client.RecordListener;
-import io.varve.client.Retry;
+import io.varve.client.RecordFailure;
 import io.varve.client.Serde;
-import io.varve.client.SubscriptionStats;
 import io.varve.client.Tracing;
-import io.varve.client.VarveException;
 import io.varve.client.errors.SchemaRegistryUnavailableException;
-import io.varve.client.errors.SerializationException;
-import io.varve.client.internal.Backoff;
-import io.varve.client.internal.Errors;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** Passes records to the application's listener, and applies its {@link Retry} policy. <i>Thread-safe.</i> */
+/** Passes records to the application's listener, and repeats the calls that fail. A listener of single records has batches of one. <i>Thread-safe.</i> */
 public final class ListenerInvoker<K, V> {
-    private static final Logger log = LoggerFactory.getLogger(ListenerInvoker.class);
-    private static final long MAX_PAUSE_NANOS = 60_000_000_000L;
-    private static final long DEAD_LETTER_PAUSE_NANOS = 1_000_000_000;
-    private static final long REGISTRY_PAUSE_NANOS = 500_000_000;
+    private static final long SLOW_CALL_NANOS = 60_000_000_000L;
 
-    /** Even a final error may not recur, such as a lost sequence or an interrupt. */
-    private static final int REFUSALS_MAX = 3;
-
+    final Batching batching;
     private final Serde<K> keySerde;
     private final Serde<V> valueSerde;
-    private final RecordListener<K, V> listener;
-    private final Retry retry;
-    private final Backoff pauses;
+    private final BatchListener<K, V> listener;
     private final LongAdder done = new LongAdder();
-    private final LongAdder retries = new LongAdder();
-    private final LongAdder deadLettered = new LongAdder();
-    private final LongAdder skipped = new LongAdder();
+    private final Set<Delivery> started = ConcurrentHashMap.newKeySet();
 
-    public ListenerInvoker(Serde<K> keySerde, Serde<V> valueSerde, RecordListener<K, V> listener, Retry retry) {
+    public ListenerInvoker(Serde<K> keySerde, Serde<V> valueSerde, BatchListener<K, V> listener, Batching batching) {
         this.keySerde = keySerde;
         this.valueSerde = valueSerde;
         this.listener = listener;
-        this.retry = retry;
-        this.pauses = new Backoff(Math.min(retry.firstPause().toNanos(), MAX_PAUSE_NANOS), MAX_PAUSE_NANOS);
+        this.batching = batching;
     }
 
-    SubscriptionStats stats(int inFlight) {
-        return new SubscriptionStats(done.sum(), retries.sum(), deadLettered.sum(), skipped.sum(), inFlight);
+    long done() {
+        return done.sum();
+    }
+
+    Optional<String> blockedBy() {
+        return started.stream().map(Delivery::problem).flatMap(Optional::stream).findAny();
     }
 
     /** The subscription's callbacks, which run on the listener's threads. */
@@ -62,169 +57,208 @@ public final class ListenerInvoker<K, V> {
         Tracing.ProcessSpan trace(ConsumerRecord<?, ?> record);
     }
 
-    /**
-     * @param finish lets commits pass the record
-     * @param deadLetters null if there is no dead-letter topic
-     */
-    Lanes.Work work(
-            ConsumerRecord<byte[], byte[]> record,
-            RunningCalls calls,
-            Runnable finish,
-            @Nullable DeadLetters deadLetters,
-            Owner owner) {
-        return new Delivery(record, calls, finish, deadLetters, owner);
-    }
-
-    private final class Delivery implements Lanes.Work {
+    /** A record on its way through the listener. */
+    static final class Item {
         private final ConsumerRecord<byte[], byte[]> record;
         private final RunningCalls calls;
         private final Runnable finish;
-        private final @Nullable DeadLetters deadLetters;
-        private final Owner owner;
-        private int attempts;
-        private int refusals;
 
-        /** The failure of the last attempt, once no retry is left. */
-        private @Nullable Throwable finalFailure;
+        /** Whether it has failed a batch, and gets calls of its own. */
+        private boolean isAlone;
 
-        Delivery(
-                ConsumerRecord<byte[], byte[]> record,
-                RunningCalls calls,
-                Runnable finish,
-                @Nullable DeadLetters deadLetters,
-                Owner owner) {
+        /** Set once no retry is left. */
+        private FailurePolicy.@Nullable Failure finalFailure;
+
+        private boolean isOver;
+
+        /** @param finish lets commits pass the record */
+        Item(ConsumerRecord<byte[], byte[]> record, RunningCalls calls, Runnable finish) {
             this.record = record;
             this.calls = calls;
             this.finish = finish;
-            this.deadLetters = deadLetters;
+        }
+    }
+
+    Delivery deliver(Item first, FailurePolicy policy, Owner owner) {
+        return new Delivery(first, policy, owner);
+    }
+
+    /** One batch. It takes records until its lane starts it, and has waited for more. A failure may divide it into several calls. */
+    final class Delivery implements Lanes.Work {
+        private final FailurePolicy policy;
+        private final Owner owner;
+        private final long dueNanos = System.nanoTime() + batching.maxWait().toNanos();
+        private final List<Item> items = new ArrayList<>(1); // guarded by this until it is closed
+        private boolean isClosed; // guarded by this
+        private int attempts;
+        private volatile long callNanos; // volatile: any thread reads these two
+        private volatile @Nullable String problem;
+
+        private Delivery(Item first, FailurePolicy policy, Owner owner) {
+            this.policy = policy;
             this.owner = owner;
+            items.add(first);
+        }
+
+        synchronized boolean tryAdd(Item item) {
+            if (isClosed || items.size() == batching.maxRecords()) {
+                return false;
+            }
+            items.add(item);
+            if (items.size() == batching.maxRecords()) {
+                notifyAll();
+            }
+            return true;
+        }
+
+        /** Each lane of batches has a thread, so waiting here keeps none from the others. */
+        private synchronized void close() {
+            try {
+                while (!isClosed && items.size() < batching.maxRecords() && dueNanos - System.nanoTime() > 0) {
+                    TimeUnit.NANOSECONDS.timedWait(this, dueNanos - System.nanoTime());
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt(); // The subscription has ended, and abandoned the records.
+            }
+            isClosed = true;
         }
 
         @Override
         public long attempt() {
+            close();
+            callNanos = System.nanoTime();
+            started.add(this);
             long pause = FINISHED;
-            if (calls.begin()) {
-                try {
-                    pause = finalFailure == null ? handle() : giveUp(finalFailure);
-                } finally {
-                    calls.end();
-                }
+            while (pause == FINISHED && !items.isEmpty()) {
+                pause = nextCall();
             }
             if (pause == FINISHED) {
-                owner.released();
+                started.remove(this);
             }
             return pause;
         }
 
-        /** The span includes the write of a dead letter, which thereby continues the trace of the last attempt. */
-        private long handle() {
-            try (Tracing.ProcessSpan span = owner.trace(record)) {
-                return handle(span);
+        private Optional<String> problem() {
+            long runningNanos = System.nanoTime() - callNanos;
+            return Optional.ofNullable(problem)
+                    .or(() -> runningNanos < SLOW_CALL_NANOS
+                            ? Optional.empty()
+                            : Optional.of("a call of the listener has run for "
+                                    + TimeUnit.NANOSECONDS.toSeconds(runningNanos) + " s"));
+        }
+
+        private long nextCall() {
+            List<Item> call = new ArrayList<>(items.size());
+            for (Item item : items) {
+                if (!call.isEmpty() && (item.isAlone || call.get(0).isAlone)) {
+                    break;
+                }
+                item.isOver = !item.calls.begin();
+                if (!item.isOver) {
+                    call.add(item);
+                }
+            }
+            try {
+                return call.isEmpty()
+                        ? FINISHED
+                        : call.get(0).finalFailure != null ? giveUp(call.get(0)) : traced(call);
+            } finally {
+                call.forEach(item -> item.calls.end());
+                int before = items.size();
+                items.removeIf(item -> item.isOver);
+                for (int released = items.size(); released < before; released++) {
+                    owner.released();
+                }
             }
         }
 
-        private long handle(Tracing.ProcessSpan span) {
+        /** The spans include the write of a dead letter, which thereby continues the trace of the last attempt. */
+        private long traced(List<Item> call) {
+            List<Tracing.ProcessSpan> spans = new ArrayList<>(call.size());
             try {
-                ConsumerRecord<K, V> decoded = decoded(span);
-                if (decoded == null) {
-                    return REGISTRY_PAUSE_NANOS;
+                call.forEach(item -> spans.add(owner.trace(item.record)));
+                return handle(call, spans);
+            } finally {
+                spans.reversed().forEach(Tracing.ProcessSpan::close);
+            }
+        }
+
+        private long handle(List<Item> call, List<Tracing.ProcessSpan> spans) {
+            List<ConsumerRecord<K, V>> records = new ArrayList<>(call.size());
+            try {
+                for (Item item : call) {
+                    records.add(FailurePolicy.decode(item.record, keySerde, valueSerde));
                 }
-                listener.onRecord(decoded);
-                done.increment();
-                finish.run();
-                return FINISHED;
+                listener.onBatch(Collections.unmodifiableList(records));
             } catch (Throwable e) { // The retry policy also applies to an Error from the listener.
-                span.failed(e);
-                attempts++;
-                if (attempts <= retry.times() && !(e instanceof SerializationException)) {
-                    retries.increment();
-                    log.debug("the record at {} will be retried: {}", location(), e.toString());
-                    return pauses.nanos(attempts);
+                spans.forEach(span -> span.failed(e));
+                if (records.size() == call.size()) {
+                    return e instanceof RecordFailure named && named.index() >= 0 && named.index() < call.size()
+                            ? failed(call, named.index(), Objects.requireNonNull(named.getCause()))
+                            : failed(call, e);
                 }
-                return giveUp(e);
+                if (e instanceof SchemaRegistryUnavailableException) {
+                    problem = e.getMessage();
+                    return FailurePolicy.REGISTRY_PAUSE_NANOS;
+                }
+                return failed(call, records.size(), e);
             }
+            done.add(call.size());
+            call.forEach(this::finish);
+            return FINISHED;
         }
 
-        private long giveUp(Throwable error) {
-            finalFailure = error;
-            if (calls.isAbandoned()) { // The partition's next owner reads the record again.
+        /** The records before the one at fault are passed again too, because the listener may have rolled them back. */
+        private long failed(List<Item> call, int index, Throwable error) {
+            if (call.size() == 1) {
+                return failed(call, error);
+            }
+            Item item = call.get(index);
+            var failure = new FailurePolicy.Failure(error, 1);
+            item.isAlone = true;
+            item.finalFailure = policy.mayRetry(failure) ? null : failure;
+            attempts = 0;
+            return FINISHED;
+        }
+
+        private long failed(List<Item> call, Throwable error) {
+            var failure = new FailurePolicy.Failure(error, ++attempts);
+            if (policy.mayRetry(failure)) {
+                problem = FailurePolicy.describe(call.get(0).record, failure);
+                return policy.retryNanos(call.get(0).record, failure);
+            }
+            for (Item item : call) {
+                item.isAlone = true;
+                item.finalFailure = new FailurePolicy.Failure(error, attempts);
+            }
+            return giveUp(call.get(0));
+        }
+
+        private long giveUp(Item item) {
+            if (item.calls.isAbandoned()) { // The partition's next owner reads the record again.
+                item.isOver = true;
                 return FINISHED;
             }
-            DeadLetters letters = deadLetters;
-            if (retry.then() == Retry.Then.STOP || (letters == null && retry.then() == Retry.Then.DEAD_LETTER)) {
-                return stop(error);
-            }
-            if (letters == null) {
-                log.warn("the record at {} was skipped after {} attempts", location(), attempts, error);
-                skipped.increment();
-            } else {
-                try {
-                    letters.store(record, attempts, error);
-                } catch (RuntimeException e) {
-                    if (e instanceof VarveException refusal && !refusal.isRetriable() && ++refusals == REFUSALS_MAX) {
-                        VarveException failure = DeadLetters.explained(
-                                "the record at " + location()
-                                        + " failed, and could not be written to the dead-letter topic "
-                                        + retry.deadLetterTopic(),
-                                refusal);
-                        failure.addSuppressed(error);
-                        return stop(failure);
-                    }
-                    log.warn(
-                            "the record at {} failed and could not be written to the dead-letter topic {};"
-                                    + " the subscription keeps retrying: {}",
-                            location(),
-                            retry.deadLetterTopic(),
-                            e.getMessage());
-                    return DEAD_LETTER_PAUSE_NANOS;
+            switch (policy.giveUp(item.record, Objects.requireNonNull(item.finalFailure))) {
+                case FailurePolicy.Verdict.Settled _ -> finish(item);
+                case FailurePolicy.Verdict.Waiting(String why) -> {
+                    problem = why;
+                    return FailurePolicy.DEAD_LETTER_PAUSE_NANOS;
                 }
-                log.warn(
-                        "the record at {} was written to the dead-letter topic {} after {} attempts: {}",
-                        location(),
-                        retry.deadLetterTopic(),
-                        attempts,
-                        DeadLetters.shortened(error));
-                deadLettered.increment();
+                case FailurePolicy.Verdict.Stop(Throwable failure) -> {
+                    var unused = item.calls.abandon(); // No later record may start while the subscription ends.
+                    item.isOver = true;
+                    owner.failed(failure);
+                }
             }
-            finish.run();
             return FINISHED;
         }
 
-        private long stop(Throwable failure) {
-            calls.abandon(); // No later record may start while the subscription ends.
-            owner.failed(failure);
-            return FINISHED;
-        }
-
-        private String location() {
-            return record.topicPartition() + " offset " + record.offset();
-        }
-
-        /** Returns null while the schema registry is unavailable, which does not count as an attempt. */
-        private @Nullable ConsumerRecord<K, V> decoded(Tracing.ProcessSpan span) {
-            byte[] key = record.key();
-            byte[] value = record.value();
-            try {
-                return new ConsumerRecord<>(
-                        record.topic(),
-                        record.partition(),
-                        record.offset(),
-                        record.timestampMs(),
-                        record.leaderEpoch(),
-                        key == null ? null : keySerde.deserialize(record.topic(), key),
-                        value == null ? null : valueSerde.deserialize(record.topic(), value),
-                        record.headers());
-            } catch (SchemaRegistryUnavailableException e) {
-                log.warn("the record at {} waits for the schema registry: {}", location(), e.getMessage());
-                span.failed(e);
-                return null;
-            } catch (RuntimeException e) {
-                throw new SerializationException(Errors.local(
-                        ErrorCode.INVALID_ARGUMENT,
-                        "SERIALIZATION",
-                        "the record at " + location() + " could not be deserialized: " + e,
-                        "read it with Serde.bytes()"));
-            }
+        private void finish(Item item) {
+            item.finish.run();
+            item.isOver = true;
+            attempts = 0;
+            problem = null;
         }
     }
 }

@@ -6,7 +6,6 @@ import io.varve.client.ConsumerRecord;
 import io.varve.client.Listen;
 import io.varve.client.Order;
 import io.varve.client.Producer;
-import io.varve.client.Retry;
 import io.varve.client.Serde;
 import io.varve.client.Subscription;
 import io.varve.client.SubscriptionStats;
@@ -23,18 +22,19 @@ import io.varve.client.internal.position.RecordsInProgress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,7 +55,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
     private final Listen options;
     private final ListenerInvoker<?, ?> handler;
     private final StreamConsumer<byte[], byte[]> consumer;
-    private final @Nullable DeadLetters deadLetters;
+    private final FailurePolicy policy;
     private final ThreadPoolExecutor workers;
     private final Lanes lanes;
     private final Thread thread;
@@ -64,6 +64,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
     private final int enoughInFlight;
 
     private final Map<TopicPartition, RunningCalls> calls = new HashMap<>();
+    private final Map<Integer, ListenerInvoker<?, ?>.Delivery> lastBatches = new HashMap<>(); // by lane
     private final List<Handover> handovers = new ArrayList<>();
 
     // Shared with other threads.
@@ -99,7 +100,10 @@ public final class ListeningSubscription extends PollingSubscription implements 
         this.options = options;
         this.handler = handler;
         int perPoll = Math.max(1, settings.maxPollRecords() / 2);
-        this.enoughInFlight = settings.maxPollRecords() - perPoll;
+        int batchRecords = handler.batching.maxRecords();
+        // Each thread can fill its next batch while it processes one.
+        this.enoughInFlight = Math.max(
+                settings.maxPollRecords() - perPoll, batchRecords == 1 ? 0 : 2 * batchRecords * options.concurrency());
         this.consumer = part(new StreamConsumer<>(
                 context,
                 new ConsumerSettings(
@@ -112,9 +116,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
                                 member.id(), member.instanceId(), options.commitEvery(), member.maxPollInterval())),
                 Serde.bytes(),
                 Serde.bytes()));
-        this.deadLetters = options.onError().then() == Retry.Then.DEAD_LETTER
-                ? new DeadLetters(options.onError().deadLetterTopic(), group, () -> part(producers.get()))
-                : null;
+        this.policy = new FailurePolicy(context, group, options.onError(), producers);
         String name = context.threadName("listener");
         AtomicInteger numbers = new AtomicInteger();
         this.workers = new ThreadPoolExecutor(
@@ -141,10 +143,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
 
     private void run() {
         try {
-            if (deadLetters != null) {
-                deadLetters.start(context, this);
-            }
-            consumer.subscribe(topics, this);
+            policy.subscribe(consumer, topics, this);
             while (!closing) {
                 hold();
                 poll();
@@ -163,12 +162,14 @@ public final class ListeningSubscription extends PollingSubscription implements 
         try {
             long most = Math.max(1, Math.min(options.commitEvery().toMillis(), LONGEST_POLL_MS));
             consumer.take(Duration.ofMillis(most), options.concurrency() > 1).forEach(this::dispatch);
+            stall = null;
         } catch (WakeupException e) {
             log.trace("the poll was woken up", e);
         } catch (VarveException e) {
             if (!e.isRetriable()) {
                 throw e;
             }
+            stall = e.getMessage();
             log.warn("group {}: the subscription is stalled and keeps retrying: {}", group, e.getMessage());
         }
     }
@@ -181,8 +182,33 @@ public final class ListeningSubscription extends PollingSubscription implements 
         for (int i = 0; i < records.size(); i++) {
             int index = i;
             ConsumerRecord<byte[], byte[]> record = records.get(i);
-            lanes.add(lane(record), handler.work(record, running, () -> progress.finish(index), deadLetters, this));
+            var item = new ListenerInvoker.Item(policy.original(record), running, () -> progress.finish(index));
+            if (handler.batching.maxRecords() == 1) {
+                lanes.add(lane(record), handler.deliver(item, policy, this));
+            } else {
+                addToBatch(batchLane(record), item);
+            }
         }
+    }
+
+    private void addToBatch(int lane, ListenerInvoker.Item item) {
+        var last = lastBatches.get(lane);
+        if (last == null || !last.tryAdd(item)) {
+            var next = handler.deliver(item, policy, this);
+            lastBatches.put(lane, next);
+            lanes.add(lane, next);
+        }
+    }
+
+    /** Batches have one lane for each thread, so that they fill from several partitions or keys. */
+    private int batchLane(ConsumerRecord<byte[], byte[]> record) {
+        long number = record.topic().hashCode() + (long) record.partition();
+        if (options.orderedBy() == Order.KEY && record.key() != null) {
+            number = Arrays.hashCode(record.key());
+        } else if (options.orderedBy() != Order.PARTITION) {
+            number += record.offset() / handler.batching.maxRecords();
+        }
+        return Math.floorMod(number, options.concurrency());
     }
 
     /** Returns a key that is equal for records that must be processed in order. */
@@ -272,9 +298,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
             log.warn("group {}: the consumer did not close cleanly", group, e);
         }
         workers.shutdownNow();
-        if (deadLetters != null) {
-            deadLetters.close();
-        }
+        policy.close();
         context.closed(this);
         complete(log, "group " + group + ": the subscription to " + topics);
     }
@@ -290,12 +314,8 @@ public final class ListeningSubscription extends PollingSubscription implements 
     }
 
     @Override
-    public void failed(Throwable why) {
-        if (!closing) {
-            failure = why;
-            closing = true;
-            consumer.wakeup();
-        }
+    public Optional<String> blockedBy() {
+        return handler.blockedBy().or(super::blockedBy);
     }
 
     @Override
@@ -305,7 +325,7 @@ public final class ListeningSubscription extends PollingSubscription implements 
 
     @Override
     public SubscriptionStats stats() {
-        return handler.stats(inFlight.get());
+        return policy.stats(handler.done(), 0, inFlight.get());
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.varve.client.TopicPartition;
 import io.varve.client.internal.ClientContext;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -28,6 +29,10 @@ abstract class PollingSubscription implements Subscription, RebalanceListener {
     volatile boolean paused;
     volatile boolean closing;
     volatile @Nullable Throwable failure;
+
+    /** Why the polling thread makes no progress. Only that thread writes it. */
+    volatile @Nullable String stall;
+
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private final String callbackName;
 
@@ -80,6 +85,25 @@ abstract class PollingSubscription implements Subscription, RebalanceListener {
     }
 
     // ---- any thread
+
+    /** Ends the subscription with a failure. */
+    public final void failed(Throwable why) {
+        if (!closing) {
+            failure = why;
+            closing = true;
+            consumer().wakeup();
+        }
+    }
+
+    @Override
+    public final boolean isPaused() {
+        return paused;
+    }
+
+    @Override
+    public Optional<String> blockedBy() {
+        return Optional.ofNullable(stall);
+    }
 
     @Override
     public final void pause() {

@@ -10,9 +10,7 @@ import io.varve.client.Outcome;
 import io.varve.client.Producer;
 import io.varve.client.SubscriptionStats;
 import io.varve.client.TopicPartition;
-import io.varve.client.Tracing;
 import io.varve.client.Transaction;
-import io.varve.client.Transformer;
 import io.varve.client.VarveException;
 import io.varve.client.errors.WakeupException;
 import io.varve.client.internal.Backoff;
@@ -40,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * record is finished when its output is in the open transaction, and an abort rewinds to the last commit.
  * <i>Thread-safe</i>; fields without a comment belong to that thread.
  */
-public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscription {
+public final class TransformingSubscription<OK, OV> extends PollingSubscription {
     private static final Logger log = LoggerFactory.getLogger(TransformingSubscription.class);
 
     private static final Backoff BACKOFF = Backoff.upToMillis(1000);
@@ -60,9 +58,9 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
     private final ClientContext context;
     private final String group;
     private final List<String> topics;
-    private final StreamConsumer<K, V> consumer;
+    private final StreamConsumer<byte[], byte[]> consumer;
     private final Producer<OK, OV> producer;
-    private final Transformer<K, V, OK, OV> transformer;
+    private final TransformerInvoker<?, ?, OK, OV> transformer;
     private final long intervalNanos;
     private final long timeoutNanos;
     private final Thread thread;
@@ -89,9 +87,9 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
             ClientContext context,
             String group,
             Collection<String> topics,
-            StreamConsumer<K, V> consumer,
+            StreamConsumer<byte[], byte[]> consumer,
             Producer<OK, OV> producer,
-            Transformer<K, V, OK, OV> transformer,
+            TransformerInvoker<?, ?, OK, OV> transformer,
             Duration commitInterval,
             Duration transactionTimeout) {
         super("transformer");
@@ -123,7 +121,7 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
                 pauseAfterFailure();
             }
             abortAndRewind();
-            consumer.subscribe(topics, this);
+            transformer.policy.subscribe(consumer, topics, this);
             while (!closing) {
                 step();
             }
@@ -134,7 +132,7 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
         }
     }
 
-    private void step() throws Exception {
+    private void step() throws Throwable {
         hold();
         if (!transform(poll())) {
             pauseAfterFailure();
@@ -157,43 +155,52 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
         applyHold(before);
     }
 
-    private Map<TopicPartition, List<ConsumerRecord<K, V>>> poll() {
+    private Map<TopicPartition, List<ConsumerRecord<byte[], byte[]>>> poll() {
         try {
-            return consumer.take(
+            var records = consumer.take(
                     transaction == null ? IDLE_POLL : Duration.ofNanos(commitAtNanos - System.nanoTime()), false);
+            stall = null;
+            return records;
         } catch (WakeupException e) {
             log.trace("the poll was woken up", e);
         } catch (VarveException e) {
             if (!e.isRetriable() || failure != null) {
                 throw e;
             }
+            stall = e.getMessage();
             log.warn("group {}: the subscription is stalled and keeps retrying: {}", group, e.getMessage());
         }
         return Map.of();
     }
 
     /** Stops early for a rebalance or a close, and rewinds the consumer. Returns false after a failure. */
-    private boolean transform(Map<TopicPartition, List<ConsumerRecord<K, V>>> records) throws Exception {
+    private boolean transform(Map<TopicPartition, List<ConsumerRecord<byte[], byte[]>>> records) throws Throwable {
         progressAtNanos = System.nanoTime() + PROGRESS_INTERVAL_NANOS;
         for (var partition : records.entrySet()) {
             RecordsInProgress progress = consumer.core().get(partition.getKey()).lastReturned();
             int index = 0;
-            for (ConsumerRecord<K, V> record : partition.getValue()) {
+            for (ConsumerRecord<byte[], byte[]> record : partition.getValue()) {
                 long now = System.nanoTime();
                 boolean stops = closing || isRebalancing(now);
                 // A slow transformer commits within one poll's records, or its transaction would time out.
                 if (transaction != null && (stops || now - commitAtNanos >= 0) && !commit()) {
                     return false;
                 }
+                if (!stops && transformer.isExhausted(record)) {
+                    return giveUp(record, progress, index);
+                }
                 Transaction<OK, OV> open = stops ? null : begin();
                 if (open == null) {
                     consumer.core().rewind();
                     return stops;
                 }
+                long startNanos = singleRecords > 0 ? System.nanoTime() : 0;
+                TransformerInvoker.Again again = transformer.call(record, open);
+                if (again != null) {
+                    return repeat(again);
+                }
                 if (singleRecords > 0) {
-                    transformAlone(record, open);
-                } else {
-                    callTransformer(record, open);
+                    transformedAlone(record, startNanos);
                 }
                 progress.finish(index++);
                 uncommitted.incrementAndGet();
@@ -202,21 +209,38 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
         return true;
     }
 
-    private void callTransformer(ConsumerRecord<K, V> record, Transaction<OK, OV> open) throws Exception {
-        Tracing.ProcessSpan span = context.spans().process(group, record);
-        try {
-            transformer.transform(record, open::send);
-        } catch (Throwable e) {
-            span.failed(e);
-            throw e;
-        } finally {
-            span.close();
+    /** A dead letter is not part of a transaction, so a commit precedes and follows it, and only a failure between them can repeat it. */
+    private boolean giveUp(ConsumerRecord<byte[], byte[]> record, RecordsInProgress progress, int index)
+            throws Throwable {
+        if (!commit()) {
+            consumer.core().rewind();
+            return false;
         }
+        TransformerInvoker.Again again = transformer.giveUp(record);
+        if (again != null) {
+            return repeat(again);
+        }
+        progress.finish(index);
+        boolean isCommitted = commit();
+        consumer.core().rewind();
+        return isCommitted;
     }
 
-    private void transformAlone(ConsumerRecord<K, V> record, Transaction<OK, OV> open) throws Exception {
-        long startNanos = System.nanoTime();
-        callTransformer(record, open);
+    /** Commits the records before a failed one, so that no transaction is open during the pause, and returns to that record. */
+    private boolean repeat(TransformerInvoker.Again again) {
+        boolean isCommitted = commit();
+        consumer.core().rewind();
+        stall = again.problem();
+        long endNanos = System.nanoTime() + again.pauseNanos();
+        for (long now = System.nanoTime();
+                now - endNanos < 0 && !closing && !paused && !isRebalancing(now);
+                now = System.nanoTime()) {
+            LockSupport.parkNanos(Math.min(endNanos - now, PROGRESS_INTERVAL_NANOS));
+        }
+        return isCommitted;
+    }
+
+    private void transformedAlone(ConsumerRecord<byte[], byte[]> record, long startNanos) {
         commitAtNanos = System.nanoTime();
         long tookNanos = commitAtNanos - startNanos;
         long pollNanos = consumer.maxPollInterval().toNanos();
@@ -382,6 +406,7 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
             log.warn("group {}: the consumer did not close cleanly", group, e);
         } finally {
             producer.close();
+            transformer.policy.close();
             context.closed(this);
             uncommitted.set(0);
             complete(log, "group " + group + ": the transformation of " + topics);
@@ -392,7 +417,7 @@ public final class TransformingSubscription<K, V, OK, OV> extends PollingSubscri
 
     @Override
     public SubscriptionStats stats() {
-        return new SubscriptionStats(done.get(), retries.get(), 0, 0, uncommitted.get());
+        return transformer.policy.stats(done.get(), retries.get(), uncommitted.get());
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.varve.client.Outcome;
 import io.varve.client.Start;
 import io.varve.client.TopicPartition;
 import io.varve.client.internal.RetryPause;
+import io.varve.client.internal.messages.RedriveTopic;
 import io.varve.proto.DeletedRecords;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -153,7 +154,10 @@ public final class PartitionPosition {
             return;
         }
         if (answer == null) {
-            become(new Starting(settings.start(), assignedTopicId != null));
+            boolean isRedrive = partition
+                    .topic()
+                    .equals(RedriveTopic.of(settings.group())); // Its records precede its first reader.
+            become(new Starting(isRedrive ? Start.EARLIEST : settings.start(), assignedTopicId != null));
             return;
         }
         // P77: the node that answered, or this reader, has yet to learn that the topic was recreated.

@@ -2,6 +2,7 @@
 package io.varve.client.internal.producer;
 
 import io.varve.client.ErrorDetails;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +53,13 @@ public final class Batch {
 
     boolean released;
 
+    /** The hash of its key, while a batch with a condition on that key may join others. */
+    @Nullable
+    Integer joinableKey;
+
+    /** The batches that this one stands for, or none. See {@link JoinedBatches}. */
+    List<Batch> parts = List.of();
+
     public Batch(Object content, int recordCount, long deadlineNanos) {
         this(content, recordCount, deadlineNanos, UNCONDITIONAL);
     }
@@ -68,6 +76,17 @@ public final class Batch {
         this.content = content;
         this.recordCount = recordCount;
         this.deadlineNanos = deadlineNanos;
+    }
+
+    /** Lets this batch, whose records have one key and a condition on it, share an append with others. */
+    public Batch withKey(int hash) {
+        joinableKey = hash;
+        return this;
+    }
+
+    /** Returns the batches whose records this one must be sent with, or none if it has records of its own. */
+    public List<Batch> parts() {
+        return parts;
     }
 
     public Object content() {

@@ -171,8 +171,9 @@ final class BatchDispatcher {
         if (next == null || (next.isConditional() && !queue.admitted.isEmpty())) { // T28: it goes alone.
             return null;
         }
-        queue.admit(queue.waiting.remove(), settings.idempotent() ? identity : null);
-        return next;
+        Batch admitted = JoinedBatches.takeNext(queue, settings.deliveryTimeoutNanos());
+        queue.admit(admitted, settings.idempotent() ? identity : null);
+        return admitted;
     }
 
     private void sealOrWait(PartitionQueue queue, NodeLink link, long now) {

@@ -24,8 +24,12 @@ final class BatchRefusals {
         if (batch.isConditional() && Reasons.isFinalForCondition(error, batch.outcomeUnknown)) {
             // T28: no attempt can be stored any more, and no batch was admitted behind it, so its sequence is free.
             batch.outcomeUnknown = false;
-            outcomes.settleFailed(batch, error);
             queue.nextSequence = batch.sequence;
+            if (batch.parts.isEmpty()) {
+                outcomes.settleFailed(batch, error);
+            } else {
+                JoinedBatches.split(queue, batch, error, outcomes);
+            }
             return false;
         }
         queue.lastError = error;

@@ -86,7 +86,7 @@ final class LeaderChanges {
             if (b.settled) {
                 outcomes.report(b);
             } else if (!b.reported) {
-                unsent.add(b);
+                unsent.addAll(b.parts.isEmpty() ? List.of(b) : b.parts);
             }
         }
         queue.dropAdmitted();

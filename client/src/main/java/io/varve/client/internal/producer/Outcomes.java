@@ -52,7 +52,16 @@ final class Outcomes {
             fail(batch, failure, failure.outcome() == Outcome.INDETERMINATE);
         } else if (!batch.reported) {
             batch.reported = true;
-            port.complete(batch, batch.baseOffset, batch.logAppendTimeMs);
+            long offset = batch.baseOffset;
+            for (Batch part : batch.parts) {
+                part.baseOffset = offset;
+                part.logAppendTimeMs = batch.logAppendTimeMs;
+                report(part);
+                offset += offset < 0 ? 0 : part.recordCount();
+            }
+            if (batch.parts.isEmpty()) {
+                port.complete(batch, batch.baseOffset, batch.logAppendTimeMs);
+            }
             release(batch);
         }
     }
@@ -61,7 +70,10 @@ final class Outcomes {
         if (!batch.reported) {
             batch.reported = true;
             lastFailure = error;
-            port.fail(batch, error.withOutcome(unknown ? Outcome.INDETERMINATE : Outcome.NOT_APPLIED));
+            batch.parts.forEach(part -> fail(part, error, unknown));
+            if (batch.parts.isEmpty()) {
+                port.fail(batch, error.withOutcome(unknown ? Outcome.INDETERMINATE : Outcome.NOT_APPLIED));
+            }
             release(batch);
         }
     }
@@ -77,7 +89,7 @@ final class Outcomes {
 
     /** Frees the bytes once the outcome is reported and no connection reads them. Freeing earlier could send another batch's bytes. */
     void release(Batch batch) {
-        if (batch.reported && batch.openFlights == 0 && !batch.released) {
+        if (batch.reported && batch.openFlights == 0 && !batch.released && batch.parts.isEmpty()) {
             batch.released = true;
             port.release(batch);
         }

@@ -21,6 +21,9 @@ public final class Reasons {
             "NETWORK_EXCEPTION");
     private static final Set<String> GAP = Set.of("OUT_OF_ORDER_SEQUENCE_NUMBER", "UNKNOWN_PRODUCER_ID");
 
+    private static final Set<String> ABOUT_CONTENT =
+            Set.of("OFFSET_OUT_OF_RANGE", "INVALID_RECORD", "INVALID_TIMESTAMP", "MESSAGE_TOO_LARGE");
+
     private Reasons() {}
 
     /** Returns whether the leader may have changed, so that the next attempt needs new metadata. */
@@ -53,7 +56,8 @@ public final class Reasons {
      */
     static boolean isFinalForCondition(ErrorDetails error, boolean outcomeUnknown) {
         return error.reason().equals("OFFSET_MISMATCH")
-                || (error.reason().equals("OFFSET_OUT_OF_RANGE") && !outcomeUnknown);
+                || error.reason().equals("KEY_CONFLICT")
+                || (ABOUT_CONTENT.contains(error.reason()) && !outcomeUnknown);
     }
 
     /** Returns whether a retry at this node would fail in the same way. */
@@ -99,6 +103,19 @@ public final class Reasons {
                 "INVALID_RECORD",
                 "topic " + topic + " is compacted and keeps the last record of each key, but this record has no key",
                 "give the record a key, or set cleanup.policy=delete",
+                false,
+                Outcome.NOT_APPLIED,
+                Map.of("topic", topic),
+                null);
+    }
+
+    public static ErrorDetails misplacedKey(String topic, boolean hasKey) {
+        return new ErrorDetails(
+                ErrorCode.INVALID_ARGUMENT,
+                "INVALID_RECORD",
+                "topic " + topic + " has key.conditions, but this record "
+                        + (hasKey ? "names another partition than that of its key" : "has no key"),
+                hasKey ? "let the producer choose the partition" : "give the record a key",
                 false,
                 Outcome.NOT_APPLIED,
                 Map.of("topic", topic),

@@ -11,7 +11,13 @@ import org.jspecify.annotations.Nullable;
  * @param retentionMs 0 for no limit
  */
 public record TopicShape(
-        UUID id, int partitionCount, int maxBatchBytes, boolean compacted, boolean allowsDelays, long retentionMs) {
+        UUID id,
+        int partitionCount,
+        int maxBatchBytes,
+        boolean compacted,
+        boolean allowsDelays,
+        long retentionMs,
+        boolean keyConditions) {
 
     /**
      * Returns a record's partition, which exists unless the application has named it.

@@ -24,7 +24,7 @@ public record TopicView(
             String name, @Nullable UUID id, @Nullable ErrorDetails error, List<Leader> partitions, int maxBatchBytes) {
         this(
                 name,
-                id == null ? null : new TopicShape(id, partitions.size(), maxBatchBytes, false, true, 0),
+                id == null ? null : new TopicShape(id, partitions.size(), maxBatchBytes, false, true, 0, false),
                 error,
                 partitions);
     }

@@ -18,6 +18,7 @@ import io.varve.proto.v1.AckAction;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
@@ -49,6 +50,7 @@ public final class QueueListener<K, V> implements Subscription {
     private final Thread closer;
     private int running;
     private boolean isEnding;
+    private volatile boolean isPaused; // volatile: any thread writes and reads it
 
     public QueueListener(
             ClientContext context,
@@ -207,12 +209,24 @@ public final class QueueListener<K, V> implements Subscription {
     }
 
     @Override
+    public boolean isPaused() {
+        return isPaused;
+    }
+
+    @Override
+    public Optional<String> blockedBy() {
+        return Optional.empty();
+    }
+
+    @Override
     public void pause() {
+        isPaused = true;
         worker.event((core, now) -> core.pause(true));
     }
 
     @Override
     public void resume() {
+        isPaused = false;
         worker.event((core, now) -> core.pause(isEnding));
     }
 
@@ -221,6 +235,7 @@ public final class QueueListener<K, V> implements Subscription {
         if (threads.contains(Thread.currentThread())) {
             throw new IllegalStateException("drain was called from the handler, where it would wait for itself");
         }
+        isPaused = true;
         worker.lock();
         try {
             worker.core.pause(true);

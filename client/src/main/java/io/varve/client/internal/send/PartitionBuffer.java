@@ -50,8 +50,8 @@ final class PartitionBuffer {
 
     final String topic;
     final int partition;
+    final BatchCodec codec;
 
-    private final BatchCodec codec;
     private final ProducerBuffer budget;
     private final Set<RecordBatch> incomplete;
     private final ArrayDeque<RecordBatch> full = new ArrayDeque<>(); // guarded by this
@@ -175,7 +175,7 @@ final class PartitionBuffer {
         BatchBuilder builder = new BatchBuilder(codec, batchBytes, batchBytes, budget.arrays);
         RecordBatch batch =
                 new RecordBatch(this, builder, batchBytes, batchBytes, records.items.size(), System.nanoTime());
-        batch.expectedEndOffset = records.expectedEndOffset;
+        batch.conditional = records;
         for (ConditionalBatch.Item item : records.items) {
             if (closed
                     || !batch.tryAppend(item.timestampMs(), item.key(), item.value(), item.headers(), records, false)) {

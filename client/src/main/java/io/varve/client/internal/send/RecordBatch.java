@@ -16,7 +16,9 @@ import io.varve.client.internal.send.TopicBuffers.KeptRecord;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchHeader;
 import io.varve.record.BatchReader;
+import io.varve.record.KeyCondition;
 import io.varve.record.LogRecord;
+import io.varve.record.Murmur2;
 import io.varve.record.RecordLabel;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -25,6 +27,7 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -53,7 +56,9 @@ final class RecordBatch {
     /** The buffer memory to release when {@link #leave} returns true. */
     long reservedBytes;
 
-    long expectedEndOffset = Batch.UNCONDITIONAL;
+    /** Set if the batch is one conditional append. */
+    @Nullable
+    ConditionalBatch conditional;
 
     /** One reference for the connections, and one for the waiters, which also occupy memory until they are notified. */
     private final AtomicInteger holders = new AtomicInteger(2);
@@ -121,8 +126,8 @@ final class RecordBatch {
 
     /** Returns copies of the records as they were sent, for another topic of this name. The batch cannot be sent afterwards. */
     List<KeptRecord> unpack() {
-        if (waiters[0] instanceof ConditionalBatch records) {
-            return List.of(KeptRecord.of(records, 0));
+        if (conditional != null) {
+            return List.of(KeptRecord.of(conditional, 0));
         }
         List<KeptRecord> all = new ArrayList<>();
         BatchReader records = BatchReader.of(bytes == null ? builder.build() : bytes.nioBuffer(), Integer.MAX_VALUE);
@@ -138,6 +143,17 @@ final class RecordBatch {
         return RecordDecoder.decode(topic, partition, record, 0, Serde.bytes(), Serde.bytes());
     }
 
+    /** Returns the core's view of this sealed batch. */
+    Batch toBatch(long deliveryTimeoutNanos) {
+        ConditionalBatch records = conditional;
+        long expected = records == null ? Batch.UNCONDITIONAL : records.expectedEndOffset;
+        Batch batch = new Batch(this, count(), sizeBytes(), openedNanos + deliveryTimeoutNanos, expected);
+        return records != null && expected == KeyCondition.AS_END_OFFSET
+                ? batch.withKey(
+                        Murmur2.hash(Objects.requireNonNull(records.items.get(0).key())))
+                : batch;
+    }
+
     int count() {
         return builder.count();
     }
@@ -148,6 +164,9 @@ final class RecordBatch {
 
     /** Returns the encoded batch, with the sequence that the core has assigned. This object keeps the reference. */
     ByteBuf bytes(Batch batch, boolean transactional, ArrayPool arrays) {
+        if (!batch.parts().isEmpty()) {
+            return ConditionalBatch.encode(batch, origin.codec);
+        }
         ByteBuf built = bytes;
         if (built == null) {
             ByteBuffer b = builder.build(batch.producerId(), batch.producerEpoch(), batch.sequence());
@@ -186,6 +205,9 @@ final class RecordBatch {
 
     /** Returns whether reporting the outcome can run code of the application. */
     boolean hasCallbacks() {
+        if (conditional != null) {
+            return !conditional.isBlocking;
+        }
         for (int i = 0; i < builder.count(); i++) {
             if (!(waiters[i] instanceof Waiters.Blocking)) {
                 return true;

@@ -312,12 +312,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
     }
 
     private Batch handOver(RecordBatch batch) {
-        return new Batch(
-                batch,
-                batch.count(),
-                batch.sizeBytes(),
-                batch.openedNanos + settings.deliveryTimeout().toNanos(),
-                batch.expectedEndOffset);
+        return batch.toBatch(settings.deliveryTimeout().toNanos());
     }
 
     private void take(ProduceCall stream, ProduceResponse response) {

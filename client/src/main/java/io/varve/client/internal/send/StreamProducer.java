@@ -9,6 +9,7 @@ import io.varve.client.PartitionInfo;
 import io.varve.client.Producer;
 import io.varve.client.ProducerMetrics;
 import io.varve.client.ProducerRecord;
+import io.varve.client.ReadPosition;
 import io.varve.client.RecordMetadata;
 import io.varve.client.SendCallback;
 import io.varve.client.Serde;
@@ -26,6 +27,7 @@ import io.varve.client.internal.TransactionSettings;
 import io.varve.client.internal.Waits;
 import io.varve.proto.v1.PartitionMetadata;
 import io.varve.proto.v1.TopicMetadata;
+import io.varve.record.KeyCondition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -149,12 +151,12 @@ public final class StreamProducer<K, V> implements Producer<K, V>, ExitHook.Send
 
     @Override
     public CompletableFuture<RecordMetadata> sendIf(ConditionalAppend<K, V> append) {
-        CompletableFuture<RecordMetadata> future = failures.newFuture(submit(append));
+        CompletableFuture<RecordMetadata> future = failures.newFuture(submit(append, false));
         sendIfExiting();
         return future;
     }
 
-    private CompletableFuture<RecordMetadata> submit(ConditionalAppend<K, V> append) {
+    private CompletableFuture<RecordMetadata> submit(ConditionalAppend<K, V> append, boolean isBlocking) {
         requireOpen();
         if (!settings.idempotent() || transactions != null) {
             throw new IllegalStateException(
@@ -163,11 +165,15 @@ public final class StreamProducer<K, V> implements Producer<K, V>, ExitHook.Send
         List<ProducerRecord<K, V>> records = append.records();
         TracedAppend traced = new TracedAppend(context.spans(), records);
         try {
+            ReadPosition position = append.unchangedSince();
             ConditionalBatch batch = new ConditionalBatch(
-                    append.expectedOffset(),
+                    position == null ? append.expectedOffset() : KeyCondition.AS_END_OFFSET,
                     IntStream.range(0, records.size())
-                            .mapToObj(i -> serialize(records.get(i), traced.headers(i)))
-                            .toList());
+                            .mapToObj(i -> serialize(
+                                    records.get(i),
+                                    ClientHeaders.withCondition(traced.headers(i), i == 0 ? position : null)))
+                            .toList(),
+                    isBlocking && traced.isEmpty());
             VarveException error = buffers(records.get(0).topic()).add(batch);
             if (error != null) {
                 throw error;
@@ -182,7 +188,7 @@ public final class StreamProducer<K, V> implements Producer<K, V>, ExitHook.Send
     @Override
     public RecordMetadata sendIfSync(ConditionalAppend<K, V> append) {
         callbacks.forbid("sendIfSync");
-        return ClientContext.await(submit(append));
+        return ClientContext.await(submit(append, true));
     }
 
     private ConditionalBatch.Item serialize(ProducerRecord<K, V> record, List<Header> headers) {

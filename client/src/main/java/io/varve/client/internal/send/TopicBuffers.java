@@ -146,7 +146,8 @@ final class TopicBuffers {
             return Exceptions.of(Reasons.missingPartition(topic, numbers.first(), known.buffers.length));
         }
         for (var item : records.items) {
-            ErrorDetails refusal = refusal(known.shape, item.timestampMs(), item.key(), item.headers());
+            ErrorDetails refusal =
+                    refusal(known.shape, item.partition(), item.timestampMs(), item.key(), item.headers());
             if (refusal != null) {
                 return Exceptions.of(refusal);
             }
@@ -200,7 +201,7 @@ final class TopicBuffers {
         if (number >= known.length) {
             return Exceptions.of(Reasons.missingPartition(topic, number, known.length));
         }
-        ErrorDetails refusal = refusal(current.shape, timestampMs, key, headers);
+        ErrorDetails refusal = refusal(current.shape, partition, timestampMs, key, headers);
         if (refusal != null) {
             return Exceptions.of(refusal);
         }
@@ -282,7 +283,15 @@ final class TopicBuffers {
 
     /** Returns why the topic's configs do not allow a record, or null if they do. */
     private @Nullable ErrorDetails refusal(
-            TopicShape shape, long timestampMs, byte @Nullable [] key, List<Header> headers) {
+            TopicShape shape,
+            @Nullable Integer partition,
+            long timestampMs,
+            byte @Nullable [] key,
+            List<Header> headers) {
+        if (shape.keyConditions()
+                && (key == null || (partition != null && partition != shape.partitionOf(null, key, 0)))) {
+            return Reasons.misplacedKey(topic, key != null); // The node would refuse the whole batch.
+        }
         if (key == null && shape.compacted()) {
             return Reasons.withoutKey(topic);
         }

@@ -31,9 +31,13 @@ final class TracedAppend {
         return span == null ? records.get(index).headers() : span.headers();
     }
 
+    boolean isEmpty() {
+        return Arrays.stream(started).allMatch(Objects::isNull);
+    }
+
     /** Returns the future for the application, which completes after the spans have ended. */
     CompletableFuture<RecordMetadata> endWith(CompletableFuture<RecordMetadata> result) {
-        if (Arrays.stream(started).allMatch(Objects::isNull)) {
+        if (isEmpty()) {
             return result;
         }
         CompletableFuture<RecordMetadata> future = new CompletableFuture<>();

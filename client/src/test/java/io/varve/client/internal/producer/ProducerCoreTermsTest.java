@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.varve.client.ErrorCode;
 import io.varve.client.ErrorDetails;
 import io.varve.client.Outcome;
+import io.varve.record.KeyCondition;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -210,5 +211,68 @@ class ProducerCoreTermsTest {
         assertThat(port.reported)
                 .containsExactly("failed NOT_APPLIED OFFSET_OUT_OF_RANGE", "failed INDETERMINATE OFFSET_OUT_OF_RANGE");
         assertThat(identity(batch(0))).isEqualTo("1:0");
+    }
+
+    /** Returns the attempt for the appends that were collected while the first one was in flight. */
+    private SendAttempt joined(int... keys) {
+        start(false);
+        for (int key : keys) {
+            Batch batch = new Batch("key " + key, 2, now + 30 * SECOND, KeyCondition.AS_END_OFFSET).withKey(key);
+            core.collected("t", 0, List.of(batch), NEVER, NEVER, now);
+        }
+        core.stored(port.sent.get(0), 0, -1, now);
+        return port.sent.get(1);
+    }
+
+    @Test
+    void shouldSendTheOtherKeysAgainUnderTheSameSequenceAndWithoutNewcomers() {
+        SendAttempt attempt = joined(1, 2, 3, 4);
+        core.collected(
+                "t",
+                0,
+                List.of(new Batch("late", 2, now + 30 * SECOND, KeyCondition.AS_END_OFFSET).withKey(5)),
+                NEVER,
+                NEVER,
+                now);
+
+        core.refused(
+                attempt,
+                new ErrorDetails(
+                        ErrorCode.ABORTED,
+                        "KEY_CONFLICT",
+                        "conflict",
+                        "",
+                        false,
+                        Outcome.NOT_APPLIED,
+                        Map.of("conflicts", "2"),
+                        null),
+                now);
+        Batch again = port.sent.get(2).batch();
+        core.stored(port.sent.get(2), 10, -1, now);
+
+        assertThat(again.parts()).extracting(Batch::content).containsExactly("key 2", "key 4");
+        assertThat(again.sequence()).isEqualTo(2);
+        assertThat(port.sent.get(3).batch().sequence()).isEqualTo(6);
+        assertThat(port.reported).containsExactly("stored 0", "failed NOT_APPLIED conflict", "stored 10", "stored 12");
+        assertThat(port.released).hasSize(4).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void shouldNotJoinTwoAppendsOfOneKey() {
+        assertThat(joined(1, 2, 3, 2).batch().parts())
+                .extracting(Batch::content)
+                .containsExactly("key 2", "key 3");
+    }
+
+    @Test
+    void shouldFindAnInvalidAppendBySendingEachAlone() {
+        joined(1, 2, 3);
+
+        refuse(1, "INVALID_RECORD");
+        refuse(2, "INVALID_RECORD");
+        core.stored(port.sent.get(3), 2, -1, now);
+
+        assertThat(port.sent.get(3).batch().sequence()).isEqualTo(2);
+        assertThat(port.reported).containsExactly("stored 0", "failed NOT_APPLIED INVALID_RECORD", "stored 2");
     }
 }
