@@ -1,12 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.spring.autoconfigure;
 
-import io.varve.client.ClusterDescription;
 import io.varve.client.VarveClient;
 import io.varve.spring.VarveListeners;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.concurrent.CompletionException;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
@@ -23,34 +19,16 @@ final class HealthConfiguration {
     @Bean
     @ConditionalOnMissingBean(name = "varveHealthIndicator")
     HealthIndicator varveHealthIndicator(VarveClient client) {
-        return () -> {
-            try {
-                ClusterDescription cluster = client.admin().describeCluster().join();
-                return Health.up()
-                        .withDetail("clusterId", cluster.clusterId())
-                        .withDetail("nodes", cluster.nodes().size())
-                        .build();
-            } catch (CompletionException e) {
-                return Health.down(Objects.requireNonNullElse(e.getCause(), e)).build();
-            }
-        };
+        return () -> health(HealthReport.ofCluster(client));
     }
 
     @Bean
     @ConditionalOnMissingBean(name = "varveListenersHealthIndicator")
     HealthIndicator varveListenersHealthIndicator(VarveListeners listeners) {
-        return () -> {
-            Health.Builder health = Health.up();
-            for (String id : listeners.ids()) {
-                boolean runs = listeners
-                        .subscription(id)
-                        .filter(one -> !one.ended().isDone())
-                        .isPresent();
-                Optional<Throwable> failure = listeners.failure(id);
-                failure.ifPresent(cause -> health.down());
-                health.withDetail(id, failure.map(cause -> "failed: " + cause).orElse(runs ? "running" : "stopped"));
-            }
-            return health.build();
-        };
+        return () -> health(HealthReport.ofListeners(listeners));
+    }
+
+    private static Health health(HealthReport report) {
+        return Health.status(report.status()).withDetails(report.details()).build();
     }
 }

@@ -8,7 +8,9 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.core.ResolvableType;
@@ -20,7 +22,7 @@ import org.springframework.util.ReflectionUtils;
 /** Calls a method through its bean's proxy, so that annotations such as {@code @Transactional} apply. */
 record ListenerMethod(Object bean, Method method, Class<?> parameter, Serde<Object> keys, Serde<Object> values) {
     /** @throws IllegalArgumentException if the method would have unprocessed records committed, or fail valid ones */
-    static ListenerMethod of(Object bean, Class<?> type, Method method, Serdes serdes) {
+    static ListenerMethod of(Object bean, Class<?> type, Method method, Serdes serdes, boolean isBatch) {
         if (method.getReturnType() != void.class) {
             throw new IllegalArgumentException("the method must return void and not suspend, because its record is"
                     + " committed when it returns: wait for the result inside it");
@@ -40,10 +42,15 @@ record ListenerMethod(Object bean, Method method, Class<?> parameter, Serde<Obje
         Method invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
         ReflectionUtils.makeAccessible(invocable);
         ResolvableType parameter = ResolvableType.forMethodParameter(method, 0, type);
+        if (isBatch && parameter.toClass() != List.class) {
+            throw new IllegalArgumentException("with a batchSize, the method must take a List, not " + parameter);
+        }
+        parameter = isBatch ? parameter.getGeneric(0) : parameter;
         Class<?> raw = parameter.toClass();
         if (looksLikeBatch(raw) && serdes.declared(parameter).isEmpty()) {
-            throw new IllegalArgumentException("a listener gets one record at a time, not a batch: take one value or,"
-                    + " if each value is a JSON array, a ConsumerRecord<?, " + parameter + ">");
+            throw new IllegalArgumentException(
+                    "a listener gets one record at a time, not a batch: take one value, set the batchSize of @VarveListener or,"
+                            + " if each value is a JSON array, a ConsumerRecord<?, " + parameter + ">");
         }
         boolean hasKey = raw == ConsumerRecord.class || raw == Delivery.class;
         ResolvableType value =
@@ -76,10 +83,22 @@ record ListenerMethod(Object bean, Method method, Class<?> parameter, Serde<Obje
     }
 
     void call(ConsumerRecord<Object, Object> record, Object delivery) throws Exception {
-        Object value = parameter == Optional.class ? Optional.ofNullable(record.value()) : record.value();
+        invoke(parameter == Delivery.class ? delivery : argument(record));
+    }
+
+    void call(List<ConsumerRecord<Object, Object>> records) throws Exception {
+        invoke(records.stream().map(this::argument).toList());
+    }
+
+    private @Nullable Object argument(ConsumerRecord<Object, Object> record) {
+        return parameter == ConsumerRecord.class
+                ? record
+                : parameter == Optional.class ? Optional.ofNullable(record.value()) : record.value();
+    }
+
+    private void invoke(@Nullable Object argument) throws Exception {
         try {
-            method.invoke(
-                    bean, parameter == Delivery.class ? delivery : parameter == ConsumerRecord.class ? record : value);
+            method.invoke(bean, argument);
         } catch (InvocationTargetException e) {
             ReflectionUtils.rethrowException(e.getTargetException());
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.spring.autoconfigure;
 
+import io.varve.client.Batching;
 import io.varve.client.Delivery;
 import io.varve.client.Listen;
 import io.varve.client.OutOfRange;
@@ -12,6 +13,7 @@ import io.varve.spring.VarveListener;
 import io.varve.spring.VarveListeners;
 import io.varve.spring.VarveQueueListener;
 import java.lang.reflect.Method;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -22,6 +24,7 @@ import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.convert.DurationStyle;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.util.ReflectionUtils;
@@ -80,7 +83,12 @@ final class ListenerMethods implements SmartInitializingSingleton {
         VarveQueueListener queue = AnnotatedElementUtils.findMergedAnnotation(method, VarveQueueListener.class);
         String name = bean + "." + method.getName();
         try {
-            ListenerMethod handler = ListenerMethod.of(beans.getBean(bean), type, method, new Serdes(beans));
+            ListenerMethod handler = ListenerMethod.of(
+                    beans.getBean(bean),
+                    type,
+                    method,
+                    new Serdes(beans),
+                    group != null && !group.batchSize().isEmpty());
             if (group != null) {
                 register(name, group.id(), member(group, handler));
             }
@@ -113,7 +121,12 @@ final class ListenerMethods implements SmartInitializingSingleton {
         if (handler.parameter() == Delivery.class) {
             throw new IllegalArgumentException("only a @VarveQueueListener can take a Delivery");
         }
-        Retry retry = Retry.exponential(settings.retries(), settings.backoff());
+        Retry retry = Retry.exponential(
+                        annotation.retries().isEmpty()
+                                ? settings.retries()
+                                : number("retries", annotation.retries(), "retries"),
+                        annotation.backoff().isEmpty() ? settings.backoff() : duration(annotation.backoff()))
+                .notFor(annotation.notRetried());
         String deadLetters = resolve(annotation.deadLetterTopic());
         if (!deadLetters.isEmpty()) {
             usedTopics.add(deadLetters);
@@ -130,7 +143,12 @@ final class ListenerMethods implements SmartInitializingSingleton {
                 .startFrom(settings.startFrom() == VarveProperties.StartFrom.EARLIEST ? Start.EARLIEST : Start.LATEST)
                 .onOutOfRange(settings.skipDeleted() ? OutOfRange.NEAREST_AND_REPORT : OutOfRange.FAIL_IF_DELETED)
                 .isolation(settings.isolation());
-        return () -> consumer.listen(topics, record -> handler.call(record, record), options);
+        if (annotation.batchSize().isEmpty()) {
+            return () -> consumer.listen(topics, record -> handler.call(record, record), options);
+        }
+        Batching batching =
+                new Batching(number("batchSize", annotation.batchSize(), "records"), duration(annotation.batchWait()));
+        return () -> consumer.listenInBatches(topics, handler::call, batching, options);
     }
 
     private Supplier<Subscription> worker(VarveQueueListener annotation, ListenerMethod handler) {
@@ -153,9 +171,17 @@ final class ListenerMethods implements SmartInitializingSingleton {
     }
 
     private int threads(String concurrency) {
-        String number = resolve(concurrency);
+        return number("concurrency", concurrency, "threads");
+    }
+
+    private Duration duration(String text) {
+        return DurationStyle.detectAndParse(resolve(text));
+    }
+
+    private int number(String attribute, String text, String unit) {
+        String number = resolve(text);
         if (!number.matches("\\d{1,9}")) {
-            throw new IllegalArgumentException("concurrency is '" + number + "', but must be a number of threads");
+            throw new IllegalArgumentException(attribute + " is '" + number + "', but must be a number of " + unit);
         }
         return Integer.parseInt(number);
     }

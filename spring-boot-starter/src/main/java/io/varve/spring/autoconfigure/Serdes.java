@@ -5,9 +5,7 @@ import io.varve.client.ConsumerRecord;
 import io.varve.client.ConsumerRecords;
 import io.varve.client.ProducerRecord;
 import io.varve.client.Serde;
-import io.varve.spring.JacksonSerde;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
@@ -15,13 +13,21 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Future;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.boot.SpringBootVersion;
 import org.springframework.core.ResolvableType;
-import tools.jackson.databind.JavaType;
-import tools.jackson.databind.exc.InvalidDefinitionException;
-import tools.jackson.databind.json.JsonMapper;
 
 /** Chooses the serde for the declared type of a key or value. */
 record Serdes(BeanFactory beans) {
+    /** The version of Jackson that Spring Boot configures. */
+    interface Json {
+        Serde<?> serde(BeanFactory beans, ResolvableType type);
+
+        /** Returns why no value of a type can be read, if the failure says so. */
+        Optional<String> invalidDefinition(RuntimeException failure);
+    }
+
+    private static final Json JSON = SpringBootVersion.getVersion().startsWith("3.") ? new Jackson2() : new Jackson3();
+
     private static final Set<Class<?>> OPTIONALS =
             Set.of(Optional.class, OptionalInt.class, OptionalLong.class, OptionalDouble.class);
 
@@ -46,7 +52,10 @@ record Serdes(BeanFactory beans) {
     /** Like {@link #of}, but throws {@link IllegalArgumentException} if no record could be read as the type. */
     Serde<Object> forListener(ResolvableType type) {
         Serde<Object> serde = of(type);
-        if (!(serde instanceof JacksonSerde) || declared(type).isPresent()) {
+        if (type.resolve() == null
+                || type.toClass() == byte[].class
+                || type.toClass() == String.class
+                || declared(type).isPresent()) {
             return serde;
         }
         if (OPTIONALS.contains(type.toClass())) {
@@ -60,13 +69,13 @@ record Serdes(BeanFactory beans) {
         try {
             // The text ends early, so that Jackson looks for a constructor, and calls none with missing values.
             serde.deserialize("", "{\"?\":[".getBytes(StandardCharsets.UTF_8));
-        } catch (InvalidDefinitionException e) {
-            throw new IllegalArgumentException(
-                    "Jackson cannot create a " + type + " (" + e.getOriginalMessage()
-                            + "): take the class of the value, or declare a Serde bean for this type",
-                    e);
-        } catch (RuntimeException expected) {
-            // Only the text is invalid.
+        } catch (RuntimeException e) { // Usually only the text is invalid.
+            JSON.invalidDefinition(e).ifPresent(problem -> {
+                throw new IllegalArgumentException(
+                        "Jackson cannot create a " + type + " (" + problem
+                                + "): take the class of the value, or declare a Serde bean for this type",
+                        e);
+            });
         }
         return serde;
     }
@@ -78,20 +87,6 @@ record Serdes(BeanFactory beans) {
         if (type.toClass() == String.class) {
             return Serde.string();
         }
-        JsonMapper mapper = beans.getBeanProvider(JsonMapper.class).getIfAvailable(JsonMapper::shared);
-        return new JacksonSerde<>(mapper, javaType(mapper, type));
-    }
-
-    /** Spring has resolved the type variables of a generic superclass, which Jackson would take for Object. */
-    private static JavaType javaType(JsonMapper mapper, ResolvableType type) {
-        if (type.isArray()) {
-            return mapper.getTypeFactory().constructArrayType(javaType(mapper, type.getComponentType()));
-        }
-        JavaType[] parameters = Arrays.stream(type.getGenerics())
-                .map(parameter -> javaType(mapper, parameter))
-                .toArray(JavaType[]::new);
-        return parameters.length == 0
-                ? mapper.constructType(type.toClass())
-                : mapper.getTypeFactory().constructParametricType(type.toClass(), parameters);
+        return JSON.serde(beans, type);
     }
 }

@@ -14,6 +14,7 @@ import io.varve.spring.VarveListeners;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.AutowireCapableBeanFactory;
 import org.springframework.beans.factory.config.BeanDefinition;
@@ -35,9 +36,13 @@ import org.springframework.core.env.Environment;
 import org.springframework.core.io.ResourceLoader;
 
 /** Provides a client, producers and listeners. A {@link VarveClient} bean of the application replaces the client. */
-@AutoConfiguration(afterName = "org.springframework.boot.opentelemetry.autoconfigure.OpenTelemetrySdkAutoConfiguration")
+@AutoConfiguration(
+        afterName = {
+            "org.springframework.boot.opentelemetry.autoconfigure.OpenTelemetrySdkAutoConfiguration",
+            "org.springframework.boot.actuate.autoconfigure.opentelemetry.OpenTelemetryAutoConfiguration"
+        })
 @EnableConfigurationProperties(VarveProperties.class)
-@Import(HealthConfiguration.class)
+@Import({HealthConfiguration.class, Boot3HealthConfiguration.class})
 public final class VarveAutoConfiguration {
     private final VarveProperties properties;
 
@@ -109,6 +114,11 @@ public final class VarveAutoConfiguration {
     @Bean
     ClusterSetup varveClusterSetup(VarveClient client, BeanFactory beans, ListenerMethods methods) {
         return new ClusterSetup(client.admin(), beans, methods.usedTopics(), properties.failFast());
+    }
+
+    @Bean
+    TableLoading varveTableLoading(ListableBeanFactory beans) {
+        return new TableLoading(beans, properties.failFast());
     }
 
     @Configuration(proxyBeanMethods = false)

@@ -12,10 +12,14 @@ import io.varve.client.NewQueue;
 import io.varve.client.NewTopic;
 import io.varve.client.Producer;
 import io.varve.client.ProducerRecord;
+import io.varve.client.RecordFailure;
 import io.varve.client.Serde;
+import io.varve.client.Table;
 import io.varve.client.TopicPartition;
+import io.varve.client.VarveClient;
 import io.varve.spring.VarveConnectionDetails;
 import io.varve.spring.VarveListener;
+import io.varve.spring.VarveListeners;
 import io.varve.testkit.VarveCluster;
 import io.varve.testkit.VarveServer;
 import java.time.Duration;
@@ -282,5 +286,52 @@ class ListenerBeansIT {
         } finally {
             tests.afterTestClass();
         }
+    }
+
+    static class Warehouse {
+        final List<String> seen = new CopyOnWriteArrayList<>();
+
+        @Bean
+        Table<String, String> stock(VarveClient client) {
+            return client.table("stock", Serde.string(), Serde.string());
+        }
+
+        @VarveListener(
+                topics = "orders",
+                group = "packing",
+                batchSize = "3",
+                batchWait = "1m",
+                retries = "99",
+                backoff = "1m",
+                notRetried = IllegalArgumentException.class,
+                deadLetterTopic = "unpacked")
+        void pack(List<Order> orders) {
+            if (orders.contains(new Order("?"))) {
+                throw new RecordFailure(orders.indexOf(new Order("?")), new IllegalArgumentException("no such item"));
+            }
+            seen.add(orders.toString());
+        }
+    }
+
+    @Test
+    void shouldStartWithLoadedTablesAndPassBatchesWithTheListenersOwnRetries(VarveServer server) {
+        application(server)
+                .withBean(
+                        "stockTopic",
+                        NewTopic.class,
+                        () -> NewTopic.of("stock", 1).config("key.conditions", true))
+                .withBean("warehouse", Warehouse.class)
+                .run(context -> {
+                    assertThat(context.getBean(Table.class).isReady()).isTrue();
+                    List.of("?", "tea", "jam").forEach(context.getBean(Shop.class)::order);
+
+                    List<String> seen = context.getBean(Warehouse.class).seen;
+                    await().atMost(DEADLINE).until(() -> !seen.isEmpty());
+                    assertThat(seen).containsExactly("[Order[item=tea], Order[item=jam]]");
+
+                    VarveListeners listeners = context.getBean(VarveListeners.class);
+                    listeners.subscription("warehouse.pack").orElseThrow().pause();
+                    assertThat(HealthReport.ofListeners(listeners).details()).containsEntry("warehouse.pack", "paused");
+                });
     }
 }
