@@ -30,7 +30,7 @@ public final class CommandHelp {
     /** The headings of {@code varve --help}, each with the commands under it. */
     private static final List<Map.Entry<String, List<String>>> PURPOSES = List.of(
             Map.entry("Try Varve on this machine", List.of("demo", "local")),
-            Map.entry("Produce and consume", List.of("produce", "consume", "bench")),
+            Map.entry("Produce and consume", List.of("produce", "consume", "get", "bench")),
             Map.entry(
                     "Manage topics, consumer groups, queues and transactions",
                     List.of("topic", "partition", "group", "queue", "transaction", "config")),

@@ -13,6 +13,7 @@ public enum ExitStatus {
     DENIED(5, "PERMISSION_DENIED", "Authentication failed, or a permission is missing."),
     UNAVAILABLE(6, "UNAVAILABLE", "The cluster is unavailable or overloaded, or the request timed out."),
     PARTIAL(7, "ABORTED", "The command acted on several items, and only some of them succeeded."),
+    NO_VALUE(8, "NOT_FOUND", "The topic exists, but the key has no record or was deleted."),
     UNHEALTHY(
             10,
             "FAILED_PRECONDITION",

@@ -23,6 +23,7 @@ import io.varve.cli.profile.ProfileCommand;
 import io.varve.cli.queue.QueueCommand;
 import io.varve.cli.reassign.ReassignCommand;
 import io.varve.cli.records.ConsumeCommand;
+import io.varve.cli.records.GetCommand;
 import io.varve.cli.records.ProduceCommand;
 import io.varve.cli.remote.RemoteCommand;
 import io.varve.cli.schema.SchemaCommand;
@@ -89,6 +90,7 @@ public final class VarveCommand implements Runnable {
             ProfileCommand.class,
             ProduceCommand.class,
             ConsumeCommand.class,
+            GetCommand.class,
             SchemaCommand.class,
             BenchCommand.class,
             KubernetesCommand.class,

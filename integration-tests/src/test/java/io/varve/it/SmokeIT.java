@@ -132,6 +132,20 @@ class SmokeIT {
     }
 
     @Test
+    void shouldUpdateAKeyThroughATable() {
+        client.admin()
+                .createTopic(NewTopic.of("accounts", 1, 3).config("key.conditions", true))
+                .join();
+
+        try (var accounts = client.table("accounts", Serde.string(), Serde.string())) {
+            accounts.update("ann", _ -> "1");
+            producer.sendSync(ProducerRecord.of("accounts", "ann", "2"));
+
+            assertThat(accounts.update("ann", before -> before + "3")).isEqualTo("23");
+        }
+    }
+
+    @Test
     void shouldFinishAJobThatAWorkerAcknowledges() throws Exception {
         createTopic("jobs");
         producer.sendSync(ProducerRecord.of("jobs", "resize"));

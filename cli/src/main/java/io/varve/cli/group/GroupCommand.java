@@ -7,12 +7,14 @@ import picocli.CommandLine.Command;
 @Command(
         name = "group",
         aliases = "groups",
-        description = "Inspect consumer groups and their lag, and reset their offsets.",
+        description = "Inspect consumer groups and their lag, reset their offsets, and redrive their dead letters.",
         subcommands = {
             GroupList.class,
             GroupDescribe.class,
             GroupLag.class,
             GroupReset.class,
+            GroupDead.class,
+            GroupRedrive.class,
             GroupRemoveMember.class,
             GroupDelete.class
         })

@@ -20,6 +20,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -58,9 +59,10 @@ final class GroupReset extends ReportCommand {
             paramLabel = "POSITION",
             description = {
                 "The new position: beginning, end, an offset, a time (@2026-01-31T12:00:00Z, @2026-01-31"
-                        + " in UTC, or @-1h), a shift from the committed offset (+100 or -100), or file:NAME.",
+                        + " in UTC, or @-1h), a shift from the committed offset (+100 or -100), offsets of single partitions (orders:0=42,orders:1=7), or file:NAME.",
                 "The file has one line TOPIC,PARTITION,OFFSET per partition. It may have a header that"
-                        + " names the columns, and a group column as in Kafka's export."
+                        + " names the columns, and a group column as in Kafka's export. It may also be the output of group lag or of an"
+                        + " earlier reset, which stands for the offsets that the group had before that command."
             })
     private String to = "";
 
@@ -75,12 +77,17 @@ final class GroupReset extends ReportCommand {
         ResetOffsetsRequest.Builder request =
                 ResetOffsetsRequest.newBuilder().setGroup(group).setDryRun(!execute);
         try {
-            if (to.startsWith(FILE)) {
-                if (!names.isEmpty()) {
-                    throw CommandFailure.usage(
-                            "--topic cannot be combined with --to file:NAME, because the file names the topics",
-                            "omit --topic, or give --to another position");
-                }
+            boolean isList = !to.startsWith(FILE) && to.contains("=");
+            if (!names.isEmpty() && (isList || to.startsWith(FILE))) {
+                throw CommandFailure.usage(
+                        "--topic cannot be combined with --to "
+                                + (isList ? "TOPIC:PARTITION=OFFSET, because that" : "file:NAME, because the file")
+                                + " names the topics",
+                        "omit --topic, or give --to another position");
+            }
+            if (isList) {
+                request.addAllResets(ResetPosition.parseList(to));
+            } else if (to.startsWith(FILE)) {
                 request.addAllResets(OffsetsFile.read(
                         UserPath.of(to.substring(FILE.length()), console().environment()),
                         encoding.charset(),
@@ -147,6 +154,19 @@ final class GroupReset extends ReportCommand {
                                     + ": stop its consumers first"
                             : "note: nothing was done; add --execute to reset the offsets");
         }
+        if (execute && !output.json()) {
+            noteUndo(answer);
+        }
         return failures.finish(output.json(), console());
+    }
+
+    private void noteUndo(ResetOffsetsResponse answer) {
+        String before = answer.getResultsList().stream()
+                .filter(one -> !one.hasError() && one.getOldOffset() >= 0 && one.getOldOffset() != one.getNewOffset())
+                .map(one -> one.getTopic() + ":" + one.getPartition() + "=" + one.getOldOffset())
+                .collect(Collectors.joining(","));
+        if (!before.isEmpty()) {
+            note("to undo this: varve group reset-offsets " + ShellWord.of(group) + " --to " + before + " --execute");
+        }
     }
 }

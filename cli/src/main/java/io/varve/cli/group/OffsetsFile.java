@@ -74,7 +74,8 @@ final class OffsetsFile {
      */
     static List<OffsetReset> read(Path file, Charset encoding, String group, Consumer<String> notes) {
         OffsetsFile reader = new OffsetsFile(file, group);
-        for (String line : InputFile.read(file, encoding).split("\\R", -1)) {
+        for (String line :
+                SavedOutput.asOffsets(List.of(InputFile.read(file, encoding).split("\\R", -1)), group, notes)) {
             reader.take(plain(line));
         }
         List<OffsetReset> resets = reader.finish();

@@ -9,9 +9,14 @@ import io.varve.proto.v1.OffsetReset;
 import io.varve.proto.v1.OffsetResetResult;
 import java.time.Instant;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Parses the target of an offset reset, a {@link Position} or a shift from the committed offset, and formats the results. Stateless. */
 public final class ResetPosition {
+    private static final Pattern PARTITION_AT_OFFSET = Pattern.compile("([\\w.-]+):(\\d{1,9})=(\\d{1,18})");
+
     private ResetPosition() {}
 
     /** @throws IllegalArgumentException if the text is invalid; the message lists the valid forms */
@@ -26,6 +31,24 @@ public final class ResetPosition {
             case Position.Offset(long offset) -> reset.setOffset(offset);
             case Position.Time(Instant instant) -> reset.setTimestampMs(instant.toEpochMilli());
         };
+    }
+
+    /** Parses offsets as in {@code orders:0=42,orders:1=7}. It throws as {@link #parse} does. */
+    static List<OffsetReset> parseList(String text) {
+        return Stream.of(text.split(",", -1))
+                .map(one -> {
+                    Matcher parts = PARTITION_AT_OFFSET.matcher(one.strip());
+                    if (!parts.matches()) {
+                        throw new IllegalArgumentException(
+                                "'" + one + "' is not TOPIC:PARTITION=OFFSET, such as orders:0=42");
+                    }
+                    return OffsetReset.newBuilder()
+                            .setTopic(parts.group(1))
+                            .setPartition(Integer.parseInt(parts.group(2)))
+                            .setOffset(Long.parseLong(parts.group(3)))
+                            .build();
+                })
+                .toList();
     }
 
     /** Returns the reset of a topic or a partition to the position. */

@@ -31,9 +31,6 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"  varve queue dead mailers", "  varve queue dead mailers --since 1h -n 1k -o json"})
 final class QueueDead extends ReportCommand {
-    /** A table is held in memory until its columns are known. */
-    private static final long MAX_ROWS = 100_000;
-
     @Parameters(paramLabel = "QUEUE", description = "The name of the queue.")
     private String name = "";
 
@@ -57,11 +54,7 @@ final class QueueDead extends ReportCommand {
 
     @Override
     protected int run() throws IOException {
-        if (limit > MAX_ROWS && !output.json()) {
-            throw CommandFailure.usage(
-                    "a table has at most " + Units.grouped(MAX_ROWS) + " rows, not " + Units.grouped(limit),
-                    "add -o json");
-        }
+        DeadLetterListing.checkLimit(limit, output.json());
         AdminCalls calls = connect();
         QueueDescription queue = QueueDescribe.describe(calls, name);
         DeadLetterListing.Request request = new DeadLetterListing.Request(

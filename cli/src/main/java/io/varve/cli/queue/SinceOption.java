@@ -8,7 +8,7 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /** Reads a time in the past: a duration before now, or a date as {@code --from} takes it. Stateless. */
-final class SinceOption implements ITypeConverter<Instant> {
+public final class SinceOption implements ITypeConverter<Instant> {
     @Override
     public Instant convert(String value) {
         Instant now = Instant.now();

@@ -12,6 +12,7 @@ import io.varve.client.Node;
 import io.varve.client.VarveClient;
 import io.varve.client.internal.messages.AdminMessages;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -123,6 +124,12 @@ public final class ConsumeCommand extends ClientCommand {
             hideParamSyntax = true,
             description = "Read only these partitions (default: all).")
     private List<Integer> partitions = List.of();
+
+    @Option(
+            names = {"-k", "--key"},
+            paramLabel = "KEY",
+            description = "Print only the records with this key, which is its history.")
+    private @Nullable String key;
 
     @Option(
             names = "--resume",
@@ -248,6 +255,11 @@ public final class ConsumeCommand extends ClientCommand {
             ReadPlan plan = tail == null
                     ? whole
                     : TailSearch.narrow(client, whole, Math.toIntExact(tail), connection.timeout(console()));
+            if (key != null) {
+                KeyFilter filter = new KeyFilter(key.getBytes(StandardCharsets.UTF_8), printer);
+                plan = filter.narrow(client, plan);
+                printer = filter;
+            }
             plan.notices().forEach(this::note);
             new Reading(
                             console(),
@@ -288,6 +300,11 @@ public final class ConsumeCommand extends ClientCommand {
             throw CommandFailure.usage(
                     "--from without a time, --tail, --partitions and --group cannot be combined with --resume",
                     "omit those options, or omit --resume");
+        }
+        if (key != null && (group != null || tail != null || queue.name().isPresent())) {
+            throw CommandFailure.usage(
+                    "--key cannot be combined with --group, --queue or --tail",
+                    "omit those options, or get the key's latest value with varve get");
         }
         if (skipsDeleted && group == null) {
             throw CommandFailure.usage("--skip-deleted requires --group", "add -g GROUP, or omit it");

@@ -1,25 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
 
+import io.varve.cli.CommandFailure;
 import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.Table;
+import io.varve.cli.Units;
 import io.varve.client.ConsumerRecord;
 import io.varve.client.Header;
 import io.varve.client.Isolation;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
+import io.varve.client.internal.messages.RedriveTopic;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Prints the dead letters of one queue, which may share its dead-letter topic with others. Confined to one thread. */
+/** Prints the dead letters of one queue or consumer group, which may share its dead-letter topic with others. Confined to one thread. */
 public final class DeadLetterListing {
-    private static final String HEADER_PREFIX = "varve.dlq.";
+    private static final String HEADER_PREFIX = RedriveTopic.HEADER_PREFIX;
     private static final int CELL_CHARACTERS = 40;
     private static final int REASON_CHARACTERS = 80;
+
+    /** A table is held in memory until its columns are known. */
+    private static final long MAX_ROWS = 100_000;
 
     /**
      * The options from the command line.
@@ -39,8 +45,21 @@ public final class DeadLetterListing {
         this.request = request;
     }
 
+    public static void checkLimit(long limit, boolean json) {
+        if (limit > MAX_ROWS && !json) {
+            throw CommandFailure.usage(
+                    "a table has at most " + Units.grouped(MAX_ROWS) + " rows, not " + Units.grouped(limit),
+                    "add -o json");
+        }
+    }
+
     /** Returns the number of dead letters that were listed. */
     public long run(ConnectionOptions connection, VarveClient client) throws IOException {
+        read(connection, client, printer());
+        return listed;
+    }
+
+    void read(ConnectionOptions connection, VarveClient client, RecordPrinter printer) throws IOException {
         ReadPlan.Request all = new ReadPlan.Request(
                 List.of(request.topic()),
                 List.of(),
@@ -55,12 +74,15 @@ public final class DeadLetterListing {
         new Reading(
                         console,
                         plan,
-                        printer(),
+                        printer,
                         request.limit(),
                         () -> connection.waitFor("the dead letters", console),
                         null)
                 .run(client);
-        return listed;
+    }
+
+    boolean isOwn(ConsumerRecord<byte[], byte[]> record) {
+        return request.queue().equals(text(header(record, "group")));
     }
 
     RecordPrinter printer() throws IOException {
@@ -68,7 +90,7 @@ public final class DeadLetterListing {
         return new RecordPrinter() {
             @Override
             public boolean wants(ConsumerRecord<byte[], byte[]> record) {
-                return request.queue().equals(text(header(record, "group")));
+                return isOwn(record);
             }
 
             @Override

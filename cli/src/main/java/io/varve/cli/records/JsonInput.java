@@ -13,6 +13,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.varve.client.Header;
 import io.varve.client.Serde;
 import io.varve.client.errors.SerializationException;
+import io.varve.record.KeyCondition;
 import io.varve.record.Murmur2;
 import java.io.IOException;
 import java.io.InputStream;
@@ -197,7 +198,9 @@ final class JsonInput implements RecordSource {
             if (key == null) {
                 throw invalid("a header has no \"key\"");
             }
-            headers.add(RecordSource.header(key, bytes(header, "value", "valueBase64")));
+            if (!key.equals(KeyCondition.HEADER)) { // T39: an exported record has met its condition.
+                headers.add(RecordSource.header(key, bytes(header, "value", "valueBase64")));
+            }
         }
         return headers;
     }

@@ -11,9 +11,11 @@ import io.varve.cli.schema.VersionName;
 import io.varve.client.Acks;
 import io.varve.client.BufferFull;
 import io.varve.client.Codec;
+import io.varve.client.ConditionalAppend;
 import io.varve.client.Header;
 import io.varve.client.Producer;
 import io.varve.client.ProducerRecord;
+import io.varve.client.ReadPosition;
 import io.varve.client.RecordMetadata;
 import io.varve.client.TopicDescription;
 import io.varve.client.VarveClient;
@@ -88,6 +90,13 @@ public final class ProduceCommand extends ClientCommand {
             paramLabel = "KEY",
             description = "The key of every record that has none in the input (default: no key).")
     private @Nullable String key;
+
+    @Option(
+            names = "--if-unchanged",
+            paramLabel = "POSITION",
+            description =
+                    "Send the single record only if its key has not changed since this position, which varve get -o json prints. Otherwise the exit code is 4.")
+    private @Nullable String unchangedSince;
 
     @Option(
             names = {"-H", "--header"},
@@ -183,11 +192,24 @@ public final class ProduceCommand extends ClientCommand {
     }
 
     private int sendOne(Producer<byte[], byte[]> producer, ProducerRecord<byte[], byte[]> single) {
-        RecordMetadata stored = connection.ask(console(), () -> producer.sendSync(single));
+        RecordMetadata stored = connection.ask(
+                console(),
+                () -> unchangedSince == null
+                        ? producer.sendSync(single)
+                        : producer.sendIfSync(conditional(single, unchangedSince)));
         String offset = stored.hasOffset() ? "offset " + stored.offset() : "not acknowledged (acks=0)";
         println(stored.topic() + "  partition " + stored.partition() + "  " + offset + "  "
                 + RecordFormat.rfc3339(stored.timestampMs()));
         return ExitStatus.OK.code();
+    }
+
+    private static ConditionalAppend<byte[], byte[]> conditional(
+            ProducerRecord<byte[], byte[]> record, String position) {
+        try {
+            return record.ifUnchangedSince(ReadPosition.parse(position));
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage("--if-unchanged: " + e.getMessage(), "take the position from varve get -o json");
+        }
     }
 
     /** Checks that a single record on the command line is not combined with other input, and that a tombstone has a key. */
@@ -196,6 +218,11 @@ public final class ProduceCommand extends ClientCommand {
         String other = tombstone && value != null ? "a VALUE" : file != null ? "--from-file" : formats.given();
         if ((value != null || tombstone) && other != null) {
             throw CommandFailure.usage(what + " cannot be combined with " + other, "omit one of them");
+        }
+        if (unchangedSince != null && (key == null || (value == null && !tombstone) || acks != Acks.ALL)) {
+            throw CommandFailure.usage(
+                    "--if-unchanged needs one record with a key, and --acks all",
+                    "add -k KEY, and a VALUE or --tombstone");
         }
         if (tombstone && key == null) {
             throw CommandFailure.usage(

@@ -12,7 +12,7 @@ import io.varve.client.Delivery;
  * @param deliveryCount 0 unless a queue has delivered the record
  */
 record ReadRecord(ConsumerRecord<byte[], byte[]> record, Log log, long index, int deliveryCount) {
-    private static final Log UNKNOWN_LOG = new Log(-1, -1, -1);
+    static final Log UNKNOWN_LOG = new Log(-1, -1, -1);
 
     ReadRecord(ConsumerRecord<byte[], byte[]> record, Log log, long index) {
         this(record, log, index, 0);
