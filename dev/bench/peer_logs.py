@@ -175,8 +175,15 @@ class Schedule:
                 load = row.with_counts(self.asked.rate) if number == counts.RUN else row
                 max_bytes = UNLIMITED_BYTES if self.asked.seconds else None
                 attempts = [runner.run(client, load, topic, length, number is None, max_bytes)]
-                while number in self.numbers and len(attempts) < ATTEMPTS_MAX and stolen(attempts[-1]) > STOLEN_CORES_MAX:
-                    attempts.append(runner.run(client, load, topic, length, False, max_bytes))
+                while (
+                    number in self.numbers and len(attempts) < ATTEMPTS_MAX and stolen(attempts[-1]) > STOLEN_CORES_MAX
+                ):
+                    is_new = row.writes and not kept
+                    other = runner.create(client, row) if is_new else topic
+                    time.sleep(1)  # Kafka's followers begin to fetch.
+                    attempts.append(runner.run(client, load, other, length, False, max_bytes))
+                    if is_new:
+                        runner.delete(other)
                 self.save(name, client, number, min(attempts, key=stolen))
                 if row.workload == "produce" and not kept:
                     if topic is last_topics[client]:

@@ -13,6 +13,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
@@ -86,6 +87,7 @@ public final class KeyCounters {
         private final KafkaProducer<String, String> producer;
         private final String topicId;
         private final int partitions;
+        private final Map<String, Object> turns = new ConcurrentHashMap<>();
         private final Map<String, String> counts = new HashMap<>(); // guarded by this
         private final Map<Integer, OffsetAndMetadata> positions = new HashMap<>(); // guarded by this
 
@@ -120,8 +122,15 @@ public final class KeyCounters {
             }
         }
 
+        /** Two records of one key would fail their batch, and meet again in the next one. */
         @Override
         public void increment(String key) throws Exception {
+            synchronized (turns.computeIfAbsent(key, _ -> new Object())) {
+                incrementAlone(key);
+            }
+        }
+
+        private void incrementAlone(String key) throws Exception {
             int partition = Utils.toPositive(Utils.murmur2(key.getBytes(UTF_8))) % partitions;
             while (true) {
                 ProducerRecord<String, String> record;
