@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What one pass over a topic has read: the states of its keys, and how far each partition is applied. A state is written before the position that
- * covers it, so whoever reads the position first never has an older state. <i>Thread-safe</i>, with one writing thread.
+ * covers it, so the state read after a position is at least that new. <i>Thread-safe</i>, with one writing thread.
  */
 final class TableContent {
     /**
