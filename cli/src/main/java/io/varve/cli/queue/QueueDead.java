@@ -6,7 +6,7 @@ import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
 import io.varve.cli.ReportCommand;
-import io.varve.cli.Units;
+import io.varve.cli.records.DeadLetterLimits;
 import io.varve.cli.records.DeadLetterListing;
 import io.varve.cli.records.Position;
 import io.varve.client.TopicPartition;
@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -41,34 +42,25 @@ final class QueueDead extends ReportCommand {
             description = "List only records that died after this time, such as 1h or 2026-01-31T12:00:00Z.")
     private @Nullable Instant since;
 
-    @Option(names = "--all", description = "Include the dead letters that a redrive has handled or skipped.")
-    private boolean all;
-
-    @Option(
-            names = {"-n", "--num"},
-            paramLabel = "N",
-            defaultValue = "100",
-            converter = Units.Count.class,
-            description = "List at most N dead letters (default: ${DEFAULT-VALUE}).")
-    private long limit;
+    @Mixin
+    private DeadLetterLimits limits = new DeadLetterLimits();
 
     @Override
     protected int run() throws IOException {
-        DeadLetterListing.checkLimit(limit, output.json());
+        long limit = limits.limit(output.json());
         AdminCalls calls = connect();
         QueueDescription queue = QueueDescribe.describe(calls, name);
         DeadLetterListing.Request request = new DeadLetterListing.Request(
                 name,
                 deadLetterTopic(queue),
                 since == null ? new Position.Beginning() : new Position.Time(since),
-                all ? Map.of() : redriven(calls),
+                limits.all() ? Map.of() : redriven(calls),
                 limit,
                 output.json());
         long listed = list(request, calls, !queue.getDeadLetterTopic().startsWith("dlq."));
-        if (listed == limit) {
-            note("stopped after " + Units.grouped(limit) + "; raise -n to list more");
-        } else if (listed == 0 && !output.json()) {
-            println("queue " + AclWords.shell(name) + " has no dead letters" + (all ? "" : " to redrive")
+        limits.noteIfReached(listed, this::note);
+        if (listed == 0 && !output.json()) {
+            println("queue " + AclWords.shell(name) + " has no dead letters" + (limits.all() ? "" : " to redrive")
                     + (since == null ? "" : " since that time"));
         }
         return ExitStatus.OK.code();

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.cli.records;
 
-import io.varve.cli.CommandFailure;
 import io.varve.cli.ConnectionOptions;
 import io.varve.cli.Console;
 import io.varve.cli.Table;
-import io.varve.cli.Units;
 import io.varve.client.ConsumerRecord;
 import io.varve.client.Header;
 import io.varve.client.Isolation;
@@ -24,9 +22,6 @@ public final class DeadLetterListing {
     private static final int CELL_CHARACTERS = 40;
     private static final int REASON_CHARACTERS = 80;
 
-    /** A table is held in memory until its columns are known. */
-    private static final long MAX_ROWS = 100_000;
-
     /**
      * The options from the command line.
      *
@@ -43,14 +38,6 @@ public final class DeadLetterListing {
     public DeadLetterListing(Console console, Request request) {
         this.console = console;
         this.request = request;
-    }
-
-    public static void checkLimit(long limit, boolean json) {
-        if (limit > MAX_ROWS && !json) {
-            throw CommandFailure.usage(
-                    "a table has at most " + Units.grouped(MAX_ROWS) + " rows, not " + Units.grouped(limit),
-                    "add -o json");
-        }
     }
 
     /** Returns the number of dead letters that were listed. */
