@@ -52,6 +52,12 @@ record RouteAdmin(AdminContext context, PartitionQueries offsets, AuditLog audit
         MetadataImage image = context.image().get();
 
         TopicImage topic = AdminErrors.requireTopic(image, request.getTopic());
+        if (direction.inward() && TopicConfigCatalog.hasKeyConditions(topic.configs())) { // T32
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_INVALID_CONFIG,
+                    "topic " + topic.name() + " cannot receive MQTT messages, because it has key.conditions",
+                    "choose another topic, or only deliver its records with --direction out");
+        }
         if (!request.getForce() && !topic.internal()) { // The machine refuses an internal topic, even with force.
             requireLossless(topic);
         }

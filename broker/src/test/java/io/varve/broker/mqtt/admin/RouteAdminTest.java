@@ -86,6 +86,17 @@ class RouteAdminTest {
         assertThat(routes()).hasSize(1);
     }
 
+    @Test
+    void shouldOnlyDeliverFromATopicWithKeyConditions() {
+        node.configure("key.conditions", "true");
+        route.setForce(true);
+        assertThat(refusal(add()).getMessage()).contains("has key.conditions");
+
+        route.setDirection(MqttDirection.MQTT_DIRECTION_OUT);
+        add().join();
+        assertThat(routes()).hasSize(1);
+    }
+
     @ParameterizedTest
     @CsvSource({"OPERATION_WRITE, MQTT_DIRECTION_IN, may not read", "OPERATION_READ, MQTT_DIRECTION_OUT, may not write"
     })
