@@ -2,8 +2,10 @@
 package io.varve.broker.data;
 
 import io.netty.buffer.ByteBuf;
+import io.varve.record.BatchCodec;
 import io.varve.record.BatchHeader;
 import io.varve.record.BatchReader;
+import io.varve.record.KeyCursor;
 import io.varve.record.LogRecord;
 import io.varve.replication.Delivery;
 import io.varve.storage.AbortedRange;
@@ -93,6 +95,20 @@ public final class BatchCursor {
                 BatchHeader.isTransactional(header(), 0) ? aborted.get(BatchHeader.producerId(header(), 0)) : null;
         Map.Entry<Long, Long> range = ranges == null ? null : ranges.floorEntry(baseOffset());
         return range != null && baseOffset() < range.getValue();
+    }
+
+    /** Returns whether the batch is uncompressed, has records for readers, and none with this key. That is much cheaper than decoding them. */
+    public boolean lacksKey(byte[] key) {
+        if (BatchHeader.codec(header(), 0) != BatchCodec.NONE || BatchHeader.isControl(header(), 0) || isAborted()) {
+            return false;
+        }
+        KeyCursor keys = KeyCursor.of(batch(), 0, 0);
+        while (keys.next()) {
+            if (keys.hasKey(key)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /**

@@ -16,6 +16,7 @@ import io.varve.proto.v1.ReadRequest;
 import io.varve.proto.v1.ReadResponse;
 import io.varve.proto.v1.StoredRecord;
 import io.varve.record.BatchCheck;
+import io.varve.record.BatchHeader;
 import io.varve.record.BatchTimes;
 import io.varve.record.InvalidBatchException;
 import io.varve.record.LogRecord;
@@ -63,7 +64,7 @@ final class RecordRead implements ReadHandle.Listener {
     private final ReadIsolation isolation;
 
     /** Records with another key are counted, but not copied. */
-    private final @Nullable ByteBuffer key;
+    private final byte @Nullable [] key;
 
     private final CompletableFuture<ReadResponse> response = new CompletableFuture<>();
     private final CompletableFuture<ReadHandle> handle = new CompletableFuture<>();
@@ -83,7 +84,7 @@ final class RecordRead implements ReadHandle.Listener {
         this.maxBytes = request.getMaxBytes() == 0 ? BYTES_DEFAULT : Math.min(request.getMaxBytes(), BYTES_MAX);
         this.isolation = PartitionQueries.isolation(request.getIsolation());
         this.key = request.hasKey() && !request.getFilter().getMatchDecoded()
-                ? request.getKey().asReadOnlyByteBuffer()
+                ? request.getKey().toByteArray()
                 : null;
         this.inOrder =
                 MoreExecutors.newSequentialExecutor(session.plane.resources().calls());
@@ -220,8 +221,20 @@ final class RecordRead implements ReadHandle.Listener {
         int count = 0;
         for (var cursor = new BatchCursor(delivery); cursor.next(); ) {
             try {
-                for (LogRecord record; (record = cursor.nextRecord(offset, expandedBytesMax)) != null; ) {
-                    StoredRecord stored = key == null || key.equals(record.key())
+                int records = BatchHeader.recordCount(cursor.header(), 0);
+                boolean isPassed = key != null
+                        && cursor.baseOffset() >= offset
+                        && records > 0
+                        && records <= maxRecords - count
+                        && cursor.sizeBytes() <= maxBytes - taken
+                        && cursor.lacksKey(key);
+                if (isPassed) {
+                    count += records;
+                    taken += cursor.sizeBytes();
+                    answer.setScannedRecords(count).setScannedBytes(taken);
+                }
+                for (LogRecord record; !isPassed && (record = cursor.nextRecord(offset, expandedBytesMax)) != null; ) {
+                    StoredRecord stored = key == null || ByteBuffer.wrap(key).equals(record.key())
                             ? StoredRecords.of(record, cursor.header(), 0)
                             : null;
                     taken += stored == null ? sizeBytes(record) : stored.getSerializedSize();

@@ -179,6 +179,11 @@ class GroupOperationsTest {
         assertThat(describe(app, here).get(0).getOffsetsList())
                 .extracting(GroupOffset::getTopic, GroupOffset::getCommitted)
                 .containsOnly(tuple("remote", 9L));
+        assertThat(node.security.audit)
+                .filteredOn(line -> line.contains("offsets of group " + here))
+                .satisfiesExactly(
+                        preview -> assertThat(preview).contains("previewed", "changed nothing"),
+                        reset -> assertThat(reset).contains("reset the offsets", "remote:0 from none to 9"));
     }
 
     @Test

@@ -164,6 +164,10 @@ public final class KeyCursor {
         return keyLength;
     }
 
+    public boolean hasKey(byte[] key) {
+        return keyLength == key.length && matches(keyAt, key);
+    }
+
     public int valueAt() {
         return valueAt;
     }

@@ -6,6 +6,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
+import io.grpc.Status;
 import io.grpc.stub.ServerCalls;
 import io.varve.broker.admin.Authorized;
 import io.varve.broker.security.Caller;
@@ -57,6 +58,21 @@ public final class ServiceBinder implements BindableService {
                 (caller, request) -> operation
                         .apply(caller, request)
                         .orTimeout(caller.timeLeft().toNanos(), TimeUnit.NANOSECONDS));
+    }
+
+    /** As {@link #async}, for a query that may work for long. Its future also fails when the client cancels the call. */
+    public <Q, A> ServiceBinder cancellable(
+            MethodDescriptor<Q, A> method, BiFunction<Caller, Q, CompletableFuture<A>> query) {
+        return stream(method, ServerCalls.asyncUnaryCall((request, observer) -> {
+            Caller caller = CallContext.caller();
+            CompletableFuture<A> response =
+                    query.apply(caller, request).orTimeout(caller.timeLeft().toNanos(), TimeUnit.NANOSECONDS);
+            Replies.send(
+                    response,
+                    observer,
+                    replies,
+                    () -> response.completeExceptionally(Status.CANCELLED.asRuntimeException()));
+        }));
     }
 
     /** As {@link #async}, but only the operation decides when the call fails. */

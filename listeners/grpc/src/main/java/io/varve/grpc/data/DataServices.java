@@ -58,7 +58,7 @@ public final class DataServices implements AutoCloseable {
                 new ServiceBinder(RecordServiceGrpc.getServiceDescriptor(), calls)
                                 .untimed(RecordServiceGrpc.getAppendMethod(), plane.appends()::append)
                                 .untimed(RecordServiceGrpc.getAppendIfMethod(), plane.appends()::appendIf)
-                                .async(
+                                .cancellable(
                                         RecordServiceGrpc.getGetMethod(),
                                         (caller, request) -> KeySearch.start(plane, caller, request))
                                 .stream(RecordServiceGrpc.getReadMethod(), this::read)

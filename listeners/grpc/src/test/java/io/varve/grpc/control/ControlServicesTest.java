@@ -192,6 +192,27 @@ class ControlServicesTest {
     }
 
     @Test
+    void shouldEndAQueryWhoseCallIsCancelled() {
+        CompletableFuture<CompletableFuture<ChangeVotersResponse>> query = new CompletableFuture<>();
+        var service = new ServiceBinder(QuorumServiceGrpc.getServiceDescriptor(), Runnable::run)
+                .cancellable(QuorumServiceGrpc.getChangeVotersMethod(), (caller, request) -> {
+                    query.complete(new CompletableFuture<>());
+                    return query.join();
+                });
+        TestCall<?, ?> call =
+                start(service.bindService().getMethods().iterator().next(), ChangeVotersRequest.getDefaultInstance());
+        call.listener.onHalfClose();
+        assertThat(query.join()).isNotDone();
+
+        call.listener.onCancel();
+
+        assertThat(query.join())
+                .failsWithin(Duration.ofSeconds(10))
+                .withThrowableThat()
+                .withMessageContaining("CANCELLED");
+    }
+
+    @Test
     void shouldCountAndAbortAHandlerThatRespondsWithoutCheckingAPermission() {
         var careless = new ServiceBinder(QuorumServiceGrpc.getServiceDescriptor(), Runnable::run)
                 .async(

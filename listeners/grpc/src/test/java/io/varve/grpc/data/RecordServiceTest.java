@@ -14,6 +14,7 @@ import io.varve.proto.v1.AppendRequest;
 import io.varve.proto.v1.AppendResponse;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
+import io.varve.proto.v1.GetRequest;
 import io.varve.proto.v1.NewRecord;
 import io.varve.proto.v1.ReadRequest;
 import io.varve.proto.v1.ReadResponse;
@@ -169,6 +170,47 @@ class RecordServiceTest {
                     .extracting(StoredRecord::getOffset)
                     .containsExactly(1L);
         }
+    }
+
+    @Test
+    void shouldCountTheBatchesWithoutTheKeyTowardsTheLimits() {
+        for (String keys : new String[] {"ab", "cd", "ke", "fg"}) {
+            var append = AppendRequest.newBuilder().setTopic(TestDataPlane.NAME).setPartition(0);
+            keys.chars().forEach(key -> append.addRecordsBuilder().setKeyText(Character.toString(key)));
+            stub.append(append.build());
+        }
+        for (int limit = 1; limit <= 8; limit++) {
+            ReadResponse read = stub.read(readRequest()
+                    .setKey(ByteString.copyFromUtf8("k"))
+                    .setOffset(1)
+                    .setMaxRecords(limit)
+                    .build());
+
+            assertThat(read.getScannedRecords()).isBetween(1, limit);
+            assertThat(read.getNextOffset()).isEqualTo(1 + read.getScannedRecords());
+            assertThat(read.getRecordsCount()).isEqualTo(read.getNextOffset() > 4 ? 1 : 0);
+        }
+    }
+
+    @Test
+    void shouldAppendOnlyOnceAtThePositionThatGetReturns() {
+        server.node.configure("key.conditions", "true");
+        var get = GetRequest.newBuilder()
+                .setTopic(TestDataPlane.NAME)
+                .setKey(ByteString.copyFromUtf8("ann"))
+                .build();
+        var append = appendOf("100");
+        append.getRecordsBuilder(0)
+                .setKeyText("ann")
+                .addHeadersBuilder()
+                .setKey("varve.if.unchanged")
+                .setValue(stub.get(get).getPositionBytes());
+
+        stub.append(append.build());
+
+        expect(ErrorReason.ERROR_REASON_KEY_CONFLICT, () -> stub.append(append.build()));
+        assertThat(stub.get(get).getRecord().getOffset()).isZero();
+        assertThat(stub.get(get).getRecord().getValue().toStringUtf8()).isEqualTo("100");
     }
 
     @Test
