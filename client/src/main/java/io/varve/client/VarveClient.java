@@ -106,7 +106,7 @@ public final class VarveClient implements AutoCloseable {
         return new FoldedEvents<>(source(topic, options), keySerde, eventSerde, initial, fold);
     }
 
-    private TableSource source(String topic, TableOptions options) {
+    TableSource source(String topic, TableOptions options) {
         ConsumerSettings reading = consumer()
                 .startFrom(Start.EARLIEST)
                 .onOutOfRange(OutOfRange.FAIL)

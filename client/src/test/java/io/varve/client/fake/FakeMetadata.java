@@ -7,6 +7,7 @@ import static io.varve.client.fake.Replies.unknownTopic;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.varve.proto.ErrorReasons;
+import io.varve.proto.Uuids;
 import io.varve.proto.v1.ClusterMetadata;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.GetMetadataRequest;
@@ -79,7 +80,7 @@ final class FakeMetadata extends MetadataServiceGrpc.MetadataServiceImplBase {
             return result.setError(node.cluster.notLeader(topic, query.getPartition()))
                     .build();
         }
-        result.setTimestampMs(-1).setLeaderEpoch(1);
+        result.setTimestampMs(-1).setLeaderEpoch(1).setTopicId(Uuids.toBytes(topic.id));
         switch (query.getPositionCase()) {
             case END -> result.setOffset(log.endOffset());
             case TIMESTAMP_MS -> {

@@ -105,6 +105,7 @@ abstract class AbstractTable<K, S> implements KeyedState<K, S>, TableReader.Owne
         if (after == null && isReady) {
             content.entries.remove(key);
         } else { // While the table loads, a tombstone must outlast the older records in other partitions.
+            content.hasTombstones |= after == null;
             content.entries.put(key, new TableContent.Entry(after, record.partition(), record.timestampMs()));
         }
         writer.applied(record, after);

@@ -37,6 +37,9 @@ final class TableContent {
     final Map<ByteString, Entry> entries = new ConcurrentHashMap<>();
     volatile TopicMetadata metadata; // volatile: the reader's thread replaces it
 
+    /** Whether an entry may lack its state. Confined to the writing thread. */
+    boolean hasTombstones;
+
     private final Map<Integer, Progress> progress = new ConcurrentHashMap<>();
     private final Map<Integer, Queue<Waiter>> waiters = new HashMap<>(); // guarded by this
     private boolean isAbandoned; // guarded by this

@@ -187,7 +187,9 @@ final class TableReader {
     private void checked(TableContent content) {
         source.requireComplete(content.metadata, isFold);
         if (!current.isDone() && !content.isAbandoned()) {
-            content.entries.values().removeIf(entry -> entry.state() == null);
+            if (content.hasTombstones) {
+                content.entries.values().removeIf(entry -> entry.state() == null);
+            }
             current.complete(content);
         }
     }
