@@ -59,6 +59,7 @@ PACED = {"rate": 2000, "linger": 0}
 # The records per second that replace full speed with --counts. Both systems sustain them on two cores.
 COUNTS_RATES = {"consume": 100_000, "fleet": 20_000}
 KEYED = {"keys": 100_000}
+CONDITIONS = "key.conditions=true"  # Kafka and earlier releases lack this config.
 THROUGHPUT = ["MiB/s", "nodes", "client", "machine"]
 LATENCY = ["p50", "p99", "per_record", "client_per_record", "machine_per_record"]
 
@@ -173,6 +174,17 @@ ROWS = {
         "produce",
         KEYED,
         bare="flushed",
+    ),
+    "conditions": Row("The same with `key.conditions`", THROUGHPUT, "produce", KEYED, configs=(CONDITIONS,)),
+    "keyed-shared": Row(
+        "Produce 1 KiB records with keys to 6 partitions, Kafka's client with its defaults on both",
+        THROUGHPUT,
+        "produce",
+        KEYED,
+        client="shared",
+    ),
+    "conditions-shared": Row(
+        "The same with `key.conditions`", THROUGHPUT, "produce", KEYED, client="shared", configs=(CONDITIONS,)
     ),
     "compaction": Row(
         "Compact a log of 100 B records on every node, and time 2,000 writes/s beside it, Kafka's client on both",

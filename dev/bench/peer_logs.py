@@ -7,7 +7,7 @@ import time
 
 import counts
 import peer_machine as machine
-from peer_log_rows import ROWS, WARM_UP, WITHOUT_COMPACTION, Row
+from peer_log_rows import CONDITIONS, ROWS, WARM_UP, WITHOUT_COMPACTION, Row
 from peer_log_runs import Measurement, Runner
 from peer_results import Results, say
 from peer_systems import KafkaClient, reset_attendant
@@ -43,7 +43,8 @@ class Schedule:
         return list(chosen.values())
 
     def participants(self, row: Row) -> list[KafkaClient]:
-        return self.clients if self.asked.every_client and not row.library else self.pair(row)
+        clients = self.clients if self.asked.every_client and not row.library else self.pair(row)
+        return [one for one in clients if CONDITIONS not in row.configs or not (one.is_before or one.name == "kafka")]
 
     def turns(self, row: Row) -> list[tuple[KafkaClient, int | None]]:
         """Returns the client and number of each run. Numbers below 1 do not count, and None is the profiled run."""

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.tools.keys;
 
+import io.varve.client.ConsumerRecord;
 import io.varve.client.NewTopic;
 import io.varve.client.Producer;
 import io.varve.client.ProducerRecord;
@@ -13,12 +14,15 @@ import io.varve.client.errors.KeyConflictException;
 import io.varve.tools.Program;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
+import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -67,14 +71,19 @@ public final class KeyLoad {
         shared.flush();
         for (int run = 0; run <= runs; run++) {
             long start = System.nanoTime();
-            poll();
+            poll(_ -> {});
             long polled = System.nanoTime();
+            Map<String, String> map = new HashMap<>();
+            poll(record -> map.put(record.key(), record.value()));
+            long mapped = System.nanoTime();
+            map.clear();
+            long cleared = System.nanoTime();
             try (var table = client.table(TOPIC, TEXT, TEXT)) {
                 table.ready().join();
             }
             System.out.printf(
-                    "run %d: poll %.2f s, table %.2f s%n",
-                    run, (polled - start) / 1e9, (System.nanoTime() - polled) / 1e9);
+                    "run %d: poll %.2f s, poll into a HashMap %.2f s, table %.2f s%n",
+                    run, (polled - start) / 1e9, (mapped - polled) / 1e9, (System.nanoTime() - cleared) / 1e9);
         }
         var own = Stream.generate(() -> client.producer(TEXT, TEXT).build())
                 .limit(WRITERS)
@@ -103,12 +112,14 @@ public final class KeyLoad {
                 .toList();
     }
 
-    private void poll() {
+    private void poll(Consumer<ConsumerRecord<String, String>> action) {
         try (var consumer =
                 client.consumer(TEXT, TEXT).startFrom(Start.EARLIEST).build()) {
             consumer.assign(partitions());
             for (int left = keys; left > 0; ) {
-                left -= consumer.poll(Duration.ofSeconds(1)).count();
+                var records = consumer.poll(Duration.ofSeconds(1));
+                records.forEach(action);
+                left -= records.count();
             }
             partitions().forEach(partition -> read.set(partition.partition(), consumer.readPosition(partition)));
         }
