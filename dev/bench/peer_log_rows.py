@@ -211,6 +211,7 @@ ROWS = {
     ),
 }
 ONLY_BY_NAME = ["fleet-steady", "consume-shared", "librdkafka", "keyed-6", "compaction", "fleet-flood"]
+ONLY_BY_NAME += ["conditions", "keyed-shared", "conditions-shared"]
 DEFAULT = [name for name in ROWS if name not in ONLY_BY_NAME]
 QUICK = ["restart", "paced", "end-to-end", "consume", "tuned", "default", "lz4", "keyed-600"]
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.tools.load;
 
+import io.varve.record.Murmur2;
 import io.varve.tools.Latencies;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -55,9 +56,18 @@ final class Sender implements AutoCloseable {
     /** Writes one record to each partition, so that connections, metadata and files exist before the measurement. */
     void prime(int partitions) throws Exception {
         for (int partition = 0; partition < partitions; partition++) {
-            writer.send(partition, nextKey(), nextValue(), 0);
+            writer.send(partition, keyOf(partition, partitions), nextValue(), 0);
         }
         flush();
+    }
+
+    /** A topic with {@code key.conditions} refuses a key of another partition. Without a fitting key, this returns any. */
+    private byte[] keyOf(int partition, int partitions) {
+        byte[] key = nextKey();
+        for (int tried = 1; tried < keys.length && Murmur2.partitionOf(key, partitions) != partition; tried++) {
+            key = nextKey();
+        }
+        return key;
     }
 
     void sendAtFullSpeed(long deadlineNanos, long maxBytes) throws Exception {
