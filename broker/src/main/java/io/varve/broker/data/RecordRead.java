@@ -217,6 +217,7 @@ final class RecordRead implements ReadHandle.Listener {
         int expandedBytesMax = expandedBytesMax();
         long next = empty == null ? offset : empty.getNextOffset();
         answer.setLastLeaderEpoch(empty == null ? 0 : empty.getLastLeaderEpoch());
+        ByteBuffer wanted = key == null ? null : ByteBuffer.wrap(key);
         int taken = 0;
         int count = 0;
         for (var cursor = new BatchCursor(delivery); cursor.next(); ) {
@@ -234,7 +235,7 @@ final class RecordRead implements ReadHandle.Listener {
                     answer.setScannedRecords(count).setScannedBytes(taken);
                 }
                 for (LogRecord record; !isPassed && (record = cursor.nextRecord(offset, expandedBytesMax)) != null; ) {
-                    StoredRecord stored = key == null || ByteBuffer.wrap(key).equals(record.key())
+                    StoredRecord stored = wanted == null || wanted.equals(record.key())
                             ? StoredRecords.of(record, cursor.header(), 0)
                             : null;
                     taken += stored == null ? sizeBytes(record) : stored.getSerializedSize();
