@@ -49,6 +49,10 @@ public final class KafkaConnection implements FrameHandler {
     private static final String[] METHODS =
             Arrays.stream(ApiKeys.values()).map(key -> "kafka/" + key.name).toArray(String[]::new);
     private static final int IN_FLIGHT_MAX = 64;
+
+    /** Some versions of librdkafka send a few bytes after a request, which Kafka ignores. */
+    private static final int TRAILING_BYTES_MAX = 1 << 10;
+
     private static final int UNAUTHENTICATED_BYTES_MAX = 16 << 10;
     private static final long IDLE_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
@@ -321,6 +325,12 @@ public final class KafkaConnection implements FrameHandler {
             Call call = new Call(this, request, in, header.correlationId(), clientId);
             started(call, 0);
             call.fail(refusal);
+            return;
+        }
+        if (in.remaining()
+                > TRAILING_BYTES_MAX) { // Zeros would pass for an empty Produce request that wants no answer.
+            connection.refuse(
+                    "a " + api.key() + " request ends " + Sizes.of(in.remaining()) + " before its frame does");
             return;
         }
         dispatch(api, new Call(this, request, in, header.correlationId(), clientId), request, in.batchBytes());

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
@@ -118,6 +119,18 @@ class KafkaConnectionTest extends ConnectionFixture {
     void shouldCloseWhoAsksForWhatIsNotServed() throws IOException {
         client.getOutputStream().write(new byte[] {0, 0, 0, 8, 0, 77, 0, 0, 0, 0, 0, 1});
         assertThat(client.getInputStream().read()).isNegative();
+    }
+
+    @Test
+    void shouldCloseAConnectionWhoseFrameIsMostlyNotItsRequest() throws IOException {
+        byte[] padded = Arrays.copyOf(frame(1, produce()), 5_000);
+        client.getOutputStream()
+                .write(ByteBuffer.wrap(padded)
+                        .putInt(padded.length - Integer.BYTES)
+                        .array());
+
+        assertThat(client.getInputStream().read()).isNegative();
+        assertThat(begun).isEmpty();
     }
 
     @Test
