@@ -21,6 +21,7 @@
     <module>libs/record</module>
     <module>libs/loop</module>
     <module>libs/memory</module>
+    <module>libs/json</module>
     <module>libs/transport</module>
     <module>storage</module>
     <module>replication</module>
@@ -240,6 +241,11 @@
       <dependency>
         <groupId>io.varve</groupId>
         <artifactId>varve-memory</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.varve</groupId>
+        <artifactId>varve-json</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

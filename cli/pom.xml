@@ -21,6 +21,10 @@
       <artifactId>varve-proto</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.varve</groupId>
+      <artifactId>varve-json</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcpkix-jdk18on</artifactId>
     </dependency>

@@ -2,18 +2,26 @@
 package io.varve.cli.queue;
 
 import static io.varve.proto.v1.QueueServiceGrpc.getCreateQueueMethod;
+import static io.varve.proto.v1.QueueServiceGrpc.getDescribeQueuesMethod;
 
+import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ExitStatus;
+import io.varve.cli.Failures;
 import io.varve.cli.ProtoJson;
 import io.varve.cli.ReportCommand;
+import io.varve.cli.config.Differences;
 import io.varve.proto.AclWords;
 import io.varve.proto.v1.CreateQueueRequest;
 import io.varve.proto.v1.CreateQueueResponse;
+import io.varve.proto.v1.DescribeQueuesRequest;
+import io.varve.proto.v1.QueueDescription;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -60,6 +68,11 @@ final class QueueCreate extends ReportCommand {
             description = "Set any config of the queue. May be repeated.")
     private List<String> configs = List.of();
 
+    @Option(
+            names = "--if-not-exists",
+            description = "Do not fail if the queue already exists, but say how it differs from these options.")
+    private boolean ifNotExists;
+
     @Override
     protected int run() {
         CreateQueueRequest request = request();
@@ -73,7 +86,16 @@ final class QueueCreate extends ReportCommand {
         } else if (deadLetters != null && !deadLetters.isEmpty()) {
             needs.topic("write", deadLetters);
         }
-        CreateQueueResponse answer = connect().call(getCreateQueueMethod(), request);
+        AdminCalls calls = connect();
+        CreateQueueResponse answer;
+        try {
+            answer = calls.call(getCreateQueueMethod(), request);
+        } catch (RuntimeException e) {
+            if (ifNotExists && Failures.of(e).reason().equals("DUPLICATE_RESOURCE")) {
+                return compare(calls, request);
+            }
+            throw e;
+        }
         if (output.json()) {
             println(ProtoJson.of(answer));
             return ExitStatus.OK.code();
@@ -83,6 +105,33 @@ final class QueueCreate extends ReportCommand {
             println((answer.getDeadLetterTopicCreated() ? "created" : "using") + " dead-letter topic "
                     + answer.getDeadLetterTopic());
         }
+        return ExitStatus.OK.code();
+    }
+
+    private int compare(AdminCalls calls, CreateQueueRequest wanted) {
+        var request = DescribeQueuesRequest.newBuilder().addQueues(name).setSkipAge(true);
+        QueueDescription queue =
+                calls.call(getDescribeQueuesMethod(), request.build()).getQueues(0);
+        if (queue.hasError()) {
+            throw Failures.of(queue.getError());
+        }
+        Set<String> read = new TreeSet<>();
+        queue.getPartitionsList().forEach(partition -> read.add(partition.getTopic()));
+        boolean differs = new Differences()
+                .of("the topics", read, new TreeSet<>(topics))
+                .of(
+                        "the dead-letter topic",
+                        queue.getDeadLetterTopic().isEmpty() ? "none" : queue.getDeadLetterTopic(),
+                        noDeadLetterTopic ? "none" : null)
+                .ofConfigs(queue.getConfigsList(), wanted.getConfigsMap())
+                .note(console(), "queue " + name, "see varve queue alter --help");
+        var existing = CreateQueueResponse.newBuilder()
+                .addAllConfigs(queue.getConfigsList())
+                .setDeadLetterTopic(queue.getDeadLetterTopic());
+        println(
+                output.json()
+                        ? ProtoJson.of(existing)
+                        : "queue " + AclWords.shell(name) + " exists" + (differs ? ", and differs" : ""));
         return ExitStatus.OK.code();
     }
 

@@ -15,6 +15,10 @@ final class ByteScanner {
     /** Exceeds the record size limit of any topic, and keeps a file without line feeds from filling the heap. */
     static final int MAX_FIELD_BYTES = 64 << 20;
 
+    /** While the buffer doubles, the heap holds both arrays. */
+    private static final long MAX_BUFFER_BYTES =
+            Math.min(MAX_FIELD_BYTES, Long.highestOneBit(Runtime.getRuntime().maxMemory() / 3));
+
     private final InputStream in;
     // Invariant: 0 <= start <= end <= buffer.length; unread bytes are buffer[start, end).
     private byte[] buffer = new byte[128 << 10];
@@ -109,9 +113,15 @@ final class ByteScanner {
             start = 0;
         }
         if (end == buffer.length) {
-            if (end >= MAX_FIELD_BYTES) {
-                throw new RecordSource.InvalidInputException("a record is longer than " + Sizes.of(MAX_FIELD_BYTES)
-                        + ", so the delimiter is probably wrong");
+            if (end >= MAX_BUFFER_BYTES) {
+                throw new RecordSource.InvalidInputException(
+                        "a record is longer than " + Sizes.of(MAX_BUFFER_BYTES)
+                                + ", so the delimiter is probably wrong",
+                        "see the formats in varve produce --help"
+                                + (end < MAX_FIELD_BYTES
+                                        ? "; for records of up to " + Sizes.of(MAX_FIELD_BYTES)
+                                                + ", set VARVE_JAVA_OPTS=-Xmx512m"
+                                        : ""));
             }
             buffer = Arrays.copyOf(buffer, buffer.length * 2);
         }

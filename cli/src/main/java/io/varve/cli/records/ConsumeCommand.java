@@ -39,6 +39,8 @@ import picocli.CommandLine.Parameters;
             "  varve consume orders --from @-1h -f '%%p:%%o %%d{rfc3339} %%k %%v\\n'",
             "  # Follow new records as JSON Lines.",
             "  varve consume orders --from end -F -o jsonl",
+            "  # Export JSON values for a spreadsheet.",
+            "  varve consume orders -o csv > orders.csv",
             "  # Print Avro, Protobuf and JSON Schema records as JSON.",
             "  varve consume orders --decode",
             "  # Consume as a member of a consumer group.",
@@ -181,10 +183,10 @@ public final class ConsumeCommand extends ClientCommand {
 
     @Option(
             names = {"-o", "--output"},
-            paramLabel = "raw|json|jsonl",
+            paramLabel = "raw|json|jsonl|csv",
             defaultValue = "raw",
             description =
-                    "Print the values (raw), one JSON array (json), or one JSON object per line (jsonl). In JSON, offsets are numbers, and data"
+                    "Print the values (raw), one JSON array (json), one JSON object per line (jsonl), or the fields of JSON values as a table for spreadsheets (csv). In JSON, offsets are numbers, and data"
                             + " that is not UTF-8 is in keyBase64 and valueBase64 (default: ${DEFAULT-VALUE}).")
     private Style style = Style.RAW;
 
@@ -196,13 +198,17 @@ public final class ConsumeCommand extends ClientCommand {
                             + " has an id but cannot be decoded fails its delivery.")
     private boolean decode;
 
+    @Mixin
+    private CsvPrinter.Options csv = new CsvPrinter.Options();
+
     /** The limit of {@code --tail}, which holds the offsets of that many records in memory. */
     private static final long MAX_TAIL = 1_000_000;
 
     enum Style {
         RAW,
         JSON,
-        JSONL;
+        JSONL,
+        CSV;
 
         @Override
         public String toString() {
@@ -215,6 +221,7 @@ public final class ConsumeCommand extends ClientCommand {
         needs.topics("read", topics);
         queue.name().or(() -> Optional.ofNullable(group)).ifPresent(name -> needs.group("read", name));
         checkOptions();
+        chooseStyle();
         ReadPlan.Request request;
         RecordPrinter printer;
         try {
@@ -226,8 +233,7 @@ public final class ConsumeCommand extends ClientCommand {
                     to == null ? new Position.End() : Position.parse(to, now),
                     follow,
                     new LogBounds.View(
-                            isolation,
-                            style != Style.RAW || (format != null && format.matches("(?s)jsonl?|.*%\\|.*"))));
+                            isolation, style != Style.RAW || (format != null && format.matches("(?s).*%\\|.*"))));
             printer = printer();
         } catch (InvalidFormatException e) {
             throw CommandFailure.usage(String.valueOf(e.getMessage()), formatHint());
@@ -271,6 +277,16 @@ public final class ConsumeCommand extends ClientCommand {
                     .run(client);
         }
         return ExitStatus.OK.code();
+    }
+
+    private void chooseStyle() {
+        if (format != null && format.matches("(?i)jsonl?|csv")) {
+            style = Style.valueOf(format.toUpperCase(Locale.ROOT));
+            format = null;
+        }
+        if (csv.isGiven() && style != Style.CSV) {
+            throw CommandFailure.usage("--columns, --separator and --decimal-mark apply only to CSV", "add -o csv");
+        }
     }
 
     /** Suggests {@code --tail} for a negative offset, which in kcat counts from the end. */
@@ -350,28 +366,33 @@ public final class ConsumeCommand extends ClientCommand {
     }
 
     private RecordPrinter printer() throws IOException {
-        if (format != null && !format.matches("jsonl?")) {
+        if (format != null) {
             return checked(
                     RecordPrinter.formatted(
                             RecordFormat.parse(format), console().out()),
                     format);
         }
-        Style chosen = format == null ? style : Style.valueOf(format.toUpperCase(Locale.ROOT));
-        return switch (chosen) {
+        return switch (style) {
             case RAW -> checked(RecordPrinter.raw(console().out()), "%v\\n");
             case JSON -> JsonPrinter.array(console().out());
             case JSONL -> JsonPrinter.lines(console().out());
+            case CSV ->
+                new CsvPrinter(
+                        console().out(),
+                        csv,
+                        !follow && group == null && queue.name().isEmpty());
         };
     }
 
     private RecordProcess.Input commandInput() {
-        if (format != null && !format.matches("jsonl?")) {
+        if (format != null) {
             return RecordFormat.parse(format)::write;
         }
-        if (format == null && style == Style.RAW) {
-            return RecordProcess.Input.VALUE;
-        }
-        return (record, out) -> JsonPrinter.lines(out).print(record);
+        return switch (style) {
+            case RAW -> RecordProcess.Input.VALUE;
+            case JSON, JSONL -> (record, out) -> JsonPrinter.lines(out).print(record);
+            case CSV -> (record, out) -> new CsvPrinter(out, csv, false).print(record);
+        };
     }
 
     /** Adds a check for ambiguous output, unless standard output is a terminal: a program could misread such output without noticing. */

@@ -14,7 +14,8 @@ import picocli.CommandLine.Option;
 final class CsvOptions {
     enum Type {
         NUMBER,
-        BOOLEAN;
+        BOOLEAN,
+        JSON;
 
         String word() {
             return name().toLowerCase(Locale.ROOT);
@@ -31,13 +32,14 @@ final class CsvOptions {
             split = ",",
             paramLabel = "COLUMN=TYPE",
             description =
-                    "Write these CSV columns as number or boolean (default: the type in --schema, or else string).")
+                    "Write these CSV columns as number, boolean or json (default: the type in --schema, or else string).")
     Map<String, Type> types = new LinkedHashMap<>();
 
     @Option(
             names = "--decimal-mark",
             paramLabel = "point|comma",
-            description = "The decimal mark in CSV columns of numbers (default: point).")
+            description =
+                    "The decimal mark in CSV columns of numbers. With it, they may have thousands separators (default: point).")
     @Nullable
     DecimalMark decimalMark;
 
@@ -64,6 +66,10 @@ final class CsvOptions {
 
     @Nullable
     Character separator() {
+        return separator(separator);
+    }
+
+    static @Nullable Character separator(@Nullable String separator) {
         String one = separator == null ? null : separator.replaceFirst("(?i)^(tab|\\\\t)$", "\t");
         if (one != null && !one.matches("[^\"\\r\\n\\x{10000}-\\x{10ffff}]")) {
             throw CommandFailure.usage(

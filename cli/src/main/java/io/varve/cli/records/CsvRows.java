@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 /** Finds the beginning and the separator of a CSV table, and splits it into rows. Confined to one thread. */
 final class CsvRows {
     private static final Pattern SEP_LINE = Pattern.compile("(?i)\"?sep=(.)[\",;\\s]*");
+    private static final Pattern OPEN_QUOTE = Pattern.compile("(?<![^,;|\\s])\"[^\"]*$");
     private static final int TITLE_LINES = 20;
     private static final int MAX_COLUMNS = 100_000;
     private static final Writer DISCARD = Writer.nullWriter();
@@ -52,7 +53,7 @@ final class CsvRows {
             Matcher sepLine = SEP_LINE.matcher(first == null ? "" : first);
             if (sepLine.matches()) {
                 declared = givenSeparator == null ? (Character) sepLine.group(1).charAt(0) : givenSeparator;
-            } else if (first == null || (skippedLines + 1 >= firstLine && !first.matches("[\\s,;|\"]*"))) {
+            } else if (first == null || (skippedLines + 1 >= firstLine && !isBlank(first))) {
                 break;
             }
         }
@@ -67,18 +68,36 @@ final class CsvRows {
         parser.setSchema(CsvSchema.emptySchema().withColumnSeparator(separator));
     }
 
+    private static boolean isBlank(String line) {
+        return line.matches("[\\s,;|\"]*") && !endsInQuotes(line);
+    }
+
+    private static boolean endsInQuotes(String text) {
+        return OPEN_QUOTE.matcher(withoutQuotedCells(text)).find();
+    }
+
+    /** A quote within a cell, as in 5" disk, opens nothing. */
+    private static String withoutQuotedCells(String text) {
+        return text.replace("\"\"", "").replaceAll("(?<![^,;|\\s])\"[^\"]*\"", "x");
+    }
+
     private char detectSeparator(String first, BufferedReader rest) throws IOException {
         if (first.matches("\\s*(\\[|\\[?\\s*\\{\\s*(\".*)?)")) {
             throw new InvalidInputException("line " + line + " is JSON, not CSV", "use -f objects");
         }
-        String found = separatorsIn(first);
+        String row = first;
+        int i = 1;
+        for (String more; i <= TITLE_LINES && endsInQuotes(row) && (more = rest.readLine()) != null; i++) {
+            row += "\n" + more;
+        }
+        String found = separatorsIn(row);
         if (found.length() > 1) {
             throw new InvalidInputException(
                     "line " + line + " has more than one possible separator: "
                             + String.join(" and ", found.split("")).replace("\t", "tab"),
                     "choose one, as in --separator ';', or skip a title with --header-line N");
         }
-        for (int i = 1; found.isEmpty() && i <= TITLE_LINES; i++) {
+        for (; found.isEmpty() && i <= TITLE_LINES; i++) {
             String later = rest.readLine();
             if (later != null
                     && !later.matches("[\\s,;|]*")
@@ -93,7 +112,7 @@ final class CsvRows {
     }
 
     private static String separatorsIn(String line) {
-        String unquoted = line.replaceAll("\"[^\"]*\"?", "");
+        String unquoted = OPEN_QUOTE.matcher(withoutQuotedCells(line)).replaceFirst("");
         StringBuilder found = new StringBuilder();
         ",;\t|".chars().filter(c -> unquoted.indexOf(c) >= 0).forEach(found::appendCodePoint);
         return found.toString();

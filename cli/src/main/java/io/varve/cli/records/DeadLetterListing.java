@@ -10,6 +10,7 @@ import io.varve.client.Isolation;
 import io.varve.client.TopicPartition;
 import io.varve.client.VarveClient;
 import io.varve.client.internal.messages.RedriveTopic;
+import io.varve.json.Times;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -103,7 +104,7 @@ public final class DeadLetterListing {
 
     private void addRow(ConsumerRecord<byte[], byte[]> record) {
         table.row(
-                RecordFormat.rfc3339(record.timestampMs()),
+                Times.rfc3339(record.timestampMs()),
                 cell(header(record, "topic"), 249) + ":" + cell(header(record, "partition"), CELL_CHARACTERS),
                 cell(header(record, "offset"), CELL_CHARACTERS),
                 cell(header(record, "attempts"), CELL_CHARACTERS),

@@ -2,6 +2,7 @@
 package io.varve.cli.records;
 
 import io.varve.cli.CommandFailure;
+import io.varve.json.JsonWriter;
 import io.varve.proto.AclWords;
 import java.io.IOException;
 import java.io.InputStream;
@@ -120,12 +121,16 @@ final class InputOptions {
             InputStream stream, SchemaOptions schemas, boolean hasDefaultKey, Consumer<String> notices)
             throws IOException {
         TextInput text = new TextInput(stream, encoding);
-        KeyField key = keyField == null ? null : new KeyField(keyField, hasDefaultKey, schemas.encodesKeys());
+        CsvInput table = isFormat("csv") ? new CsvInput(text, csv, schemas.fieldTypes(), notices) : null;
+        KeyField key = keyField == null
+                ? null
+                : new KeyField(table == null ? keyField : table.column(keyField), hasDefaultKey, schemas.encodesKeys());
         JsonWriter writer = key == null ? new JsonWriter() : new JsonWriter(key::watching);
-        RecordSource values = isFormat("csv")
-                ? new CsvInput(text, csv, schemas.fieldTypes(), writer, notices)
-                : new ObjectInput(text, writer);
-        return key == null ? values : () -> key.addTo(values.next());
+        if (table == null) {
+            RecordSource values = new ObjectInput(text, writer);
+            return key == null ? values : () -> key.addTo(values.next());
+        }
+        return key == null ? () -> table.next(writer) : () -> CsvInput.refuseRoundedKey(key.addTo(table.next(writer)));
     }
 
     /** Gives one notice if a format string splits what appears to be CSV: the file is named so, or a key ends within its quotes. */

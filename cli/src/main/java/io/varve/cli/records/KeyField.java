@@ -15,6 +15,7 @@ import io.varve.cli.records.RecordSource.InputRecord;
 import io.varve.cli.records.RecordSource.InvalidInputException;
 import io.varve.client.Serde;
 import io.varve.client.errors.SerializationException;
+import io.varve.json.JsonWriter;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

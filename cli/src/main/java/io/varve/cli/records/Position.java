@@ -2,7 +2,7 @@
 package io.varve.cli.records;
 
 import io.varve.client.Start;
-import io.varve.proto.Quantities;
+import io.varve.json.Times;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Locale;
@@ -75,41 +75,12 @@ public sealed interface Position {
         throw invalid(text);
     }
 
-    /** Parses a time. The {@code @} is optional, and a space may replace the T: {@code 2026-01-31 12:00}. */
     private static Instant time(String text, Instant now) {
-        String time = text.replaceFirst("^@", "").strip().toUpperCase(Locale.ROOT);
         try {
-            if (time.equals("NOW")) {
-                return now;
-            }
-            if (time.startsWith("-")) {
-                return now.minus(Quantities.duration(text.substring(text.indexOf('-') + 1)));
-            }
-            if (time.matches("\\d+")) {
-                return sinceTheEpoch(time);
-            }
-            return Instant.ofEpochMilli(atOrAfter(IsoTimes.orUtc(time)));
-        } catch (DateTimeException | ArithmeticException | NumberFormatException e) {
+            return Times.parse(text, now);
+        } catch (DateTimeException e) {
             throw invalid(text);
         }
-    }
-
-    /** Rounds up to whole milliseconds, the resolution of record timestamps. */
-    private static long atOrAfter(Instant instant) {
-        long millis = instant.toEpochMilli();
-        return Instant.ofEpochMilli(millis).equals(instant) ? millis : millis + 1;
-    }
-
-    /** Parses a Unix time. The number of digits determines the unit, which works for every time from 1973 to 2286. */
-    private static Instant sinceTheEpoch(String digits) {
-        long number = Long.parseLong(digits);
-        return switch (digits.length()) {
-            case 9, 10 -> Instant.ofEpochSecond(number);
-            case 12, 13 -> Instant.ofEpochMilli(number);
-            case 15, 16 -> Instant.ofEpochMilli(Math.ceilDiv(number, 1_000L));
-            case 18, 19 -> Instant.ofEpochMilli(Math.ceilDiv(number, 1_000_000L));
-            default -> throw new NumberFormatException(digits);
-        };
     }
 
     private static InvalidFormatException invalid(String text) {

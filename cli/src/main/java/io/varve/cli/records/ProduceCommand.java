@@ -20,6 +20,7 @@ import io.varve.client.RecordMetadata;
 import io.varve.client.TopicDescription;
 import io.varve.client.VarveClient;
 import io.varve.client.VarveException;
+import io.varve.json.Times;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -199,7 +200,7 @@ public final class ProduceCommand extends ClientCommand {
                         : producer.sendIfSync(conditional(single, unchangedSince)));
         String offset = stored.hasOffset() ? "offset " + stored.offset() : "not acknowledged (acks=0)";
         println(stored.topic() + "  partition " + stored.partition() + "  " + offset + "  "
-                + RecordFormat.rfc3339(stored.timestampMs()));
+                + Times.rfc3339(stored.timestampMs()));
         return ExitStatus.OK.code();
     }
 

@@ -3,11 +3,11 @@ package io.varve.cli.records;
 
 import io.varve.client.ConsumerRecord;
 import io.varve.client.Header;
+import io.varve.json.Times;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HexFormat;
@@ -124,17 +124,11 @@ final class RecordFormat {
         return switch (field.modifier()) {
             case "", "millis" -> from -> Long.toString(from.record().timestampMs());
             case "seconds" -> from -> Long.toString(Math.floorDiv(from.record().timestampMs(), 1000L));
-            case "rfc3339" -> from -> rfc3339(from.record().timestampMs());
+            case "rfc3339" -> from -> Times.rfc3339(from.record().timestampMs());
             default ->
                 throw new InvalidFormatException(
                         field.text() + ": only {millis}, {seconds} and {rfc3339} are valid here");
         };
-    }
-
-    /** Formats a time, always with milliseconds so that columns stay aligned: {@code 2026-11-20T09:14:05.113Z}. */
-    static String rfc3339(long millis) {
-        String text = Instant.ofEpochMilli(millis).toString();
-        return millis % 1000 == 0 ? text.substring(0, text.length() - 1) + ".000Z" : text;
     }
 
     /** The inner format sees each header as a record with that key and value. */

@@ -3,17 +3,22 @@ package io.varve.cli.topic;
 
 import static io.varve.client.NewTopic.DEFAULT_PARTITIONS;
 import static io.varve.proto.v1.TopicServiceGrpc.getCreateTopicsMethod;
+import static io.varve.proto.v1.TopicServiceGrpc.getDescribeTopicsMethod;
 
+import io.varve.cli.AdminCalls;
 import io.varve.cli.CommandFailure;
 import io.varve.cli.ItemFailures;
 import io.varve.cli.ReportCommand;
 import io.varve.cli.Table;
+import io.varve.cli.config.Differences;
 import io.varve.cli.config.RetentionUnit;
 import io.varve.proto.v1.CreateTopicResult;
 import io.varve.proto.v1.CreateTopicsRequest;
 import io.varve.proto.v1.CreateTopicsResponse;
+import io.varve.proto.v1.DescribeTopicsRequest;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.NewTopic;
+import io.varve.proto.v1.TopicDescription;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -62,7 +67,9 @@ final class TopicCreate extends ReportCommand {
                     + " repeated. varve config explain lists the keys and their valid values.")
     private Map<String, String> configs = new LinkedHashMap<>();
 
-    @Option(names = "--if-not-exists", description = "Do not fail if a topic already exists.")
+    @Option(
+            names = "--if-not-exists",
+            description = "Do not fail if a topic already exists, but say how it differs from these options.")
     private boolean ifNotExists;
 
     @Option(names = "--dry-run", description = "Validate the request without creating the topics.")
@@ -88,14 +95,15 @@ final class TopicCreate extends ReportCommand {
         RetentionUnit.require(configs);
         var request = CreateTopicsRequest.newBuilder().setValidateOnly(dryRun);
         names.forEach(name -> request.addTopics(topic(name)));
-        CreateTopicsResponse answer = connect().call(getCreateTopicsMethod(), request.build());
+        AdminCalls calls = connect();
+        CreateTopicsResponse answer = calls.call(getCreateTopicsMethod(), request.build());
         ItemFailures failures = new ItemFailures();
         Table table = new Table("TOPIC", ">PARTITIONS", ">REPLICAS", "STATUS");
         for (CreateTopicResult result : answer.getResultsList()) {
             boolean existed =
                     ifNotExists && result.getError().getReason() == ErrorReason.ERROR_REASON_TOPIC_ALREADY_EXISTS;
             if (failures.noteWithOutcome(result.hasError() && !existed, result.getError())) {
-                String status = existed ? "exists" : dryRun ? "would be created" : "created";
+                String status = existed ? compare(calls, result.getName()) : dryRun ? "would be created" : "created";
                 table.row(
                         result.getName(),
                         existed ? "-" : result.getPartitions(),
@@ -107,5 +115,36 @@ final class TopicCreate extends ReportCommand {
             }
         }
         return finish(failures, answer, table.render());
+    }
+
+    /** Returns the status of a topic that exists. */
+    private String compare(AdminCalls calls, String name) {
+        var request = DescribeTopicsRequest.newBuilder().addNames(name).build();
+        TopicDescription topic = calls.join(
+                "the response",
+                calls.messages()
+                        .call(getDescribeTopicsMethod(), request)
+                        .handle((response, failure) ->
+                                failure == null ? response.getTopics(0) : TopicDescription.getDefaultInstance()));
+        if (topic.getPartitionsCount() == 0) { // Creating needs no permission to describe.
+            return "exists, not compared";
+        }
+        NewTopic wanted = topic(name);
+        boolean differs = new Differences()
+                .of(
+                        "the partition count",
+                        topic.getPartitionsCount(),
+                        wanted.getPreferClusterPartitions()
+                                ? null
+                                : Math.max(wanted.getPartitions(), assignment.size()))
+                .of(
+                        "the replication factor",
+                        topic.getReplicationFactor(),
+                        assignment.isEmpty()
+                                ? (replicas == null || replicas < 1 ? null : replicas)
+                                : (Integer) assignment.getFirst().size())
+                .ofConfigs(topic.getConfigsList(), configs)
+                .note(console(), "topic " + name, "see varve topic alter --help");
+        return differs ? "exists, differs" : "exists";
     }
 }

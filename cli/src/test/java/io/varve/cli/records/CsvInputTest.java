@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.cli.Consoles;
+import io.varve.json.JsonWriter;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -103,15 +104,23 @@ class CsvInputTest {
             a,b/1,"x/2,"y"          !                     ! line 2: the quote that opens cell 2 is not closed
             {"a":1,"b":2}           !                     ! line 1 is JSON, not CSV (use -f objects)
             a,b/1,2                 ! --header-line 9     ! there is no header on line 9
-            a,b/1,2                 ! --key-field A       ! line 2 has no key, because 'A' is not among its fields: a, b
+            a,b/1,2                 ! --key-field c       ! line 2 has no key, because 'c' is not among its fields: a, b
             a,b/1,2/,3              ! --key-field a       ! line 3 has no key, because 'a' is empty
             a,b/1,2                 ! --types c=number    ! 'c' is not among the columns: a, b
             a,b/007,2               ! --types a=number    ! line 2: '007' in column 'a' is not a number
             a,b/yes,2               ! --types a=boolean   ! line 2: 'yes' in column 'a' is not true or false
-            a;b/1,5;2               ! --types a=number    ! line 2: '1,5' in column 'a' is not a number (if the comma is a decimal mark, use --decimal-mark comma
+            a;b/1,5;2               ! --types a=number    ! line 2: '1,5' in column 'a' is not a number (if it means 1.5, use --decimal-mark comma
             a;b/1.234;2             ! --types a=number    ! line 2: '1.234' in column 'a' may have a thousands separator
-            a;b/1.234;2             ! --types a=number --decimal-mark comma ! line 2: '1.234' in column 'a' is not a number (if the point is
-            a;b/1.234,5;2           ! --types a=number --decimal-mark comma ! line 2: '1.234,5' in column 'a' is not a number (write it as in -1234,5
+            a\tb/1.250\t2          ! --types a=number    ! line 2: '1.250' in column 'a' may have a thousands separator (add --decimal-mark comma if it means 1250,
+            a|b/1.250|2             ! --types a=number    ! line 2: '1.250' in column 'a' may have a thousands separator
+            a/1.250                 ! --types a=number    ! line 2: '1.250' in column 'a' may have a thousands separator
+            a;b/1,250;2             ! --types a=number    ! line 2: '1,250' in column 'a' is not a number (if it means 1250, use --decimal-mark point; if it means 1.250, use
+            a;b/1.23;2              ! --types a=number --decimal-mark comma ! line 2: '1.23' in column 'a' is not a number (if it means 1.23, use --decimal-mark point
+            a;b/12.34,5;2           ! --types a=number --decimal-mark comma ! line 2: '12.34,5' in column 'a' is not a number (write it as in -1234,5
+            a,b/4.00638E+12,2       ! --key-field a       ! line 2 has the key 4.00638E+12, which a spreadsheet has probably rounded
+            a;b/4,00638E+12;2       ! --key-field a       ! line 2 has the key 4,00638E+12
+            ab,AB/1,2               ! --types Ab=number   ! 'Ab' is not among the columns: ab, AB
+            a,b/{,2                 ! --types a=json      ! line 2: '{' in column 'a' is not JSON
             Report,/,/a,b/1,2       ! --types a=number    ! 'a' is not among the columns: Report (
             """)
     void shouldNameTheLineAndTheCause(String text, String options, String cause) throws IOException {
@@ -131,6 +140,12 @@ class CsvInputTest {
             a,b/,x                          ! --types a=number                       ! {"a":null,"b":"x"}
             a;b/-1,50;1,5                   ! --types a=number --decimal-mark comma  ! {"a":-1.50,"b":"1,5"}
             a;b/1.234;x                     ! --types a=number --decimal-mark point  ! {"a":1.234,"b":"x"}
+            a,b/"1,299.00",1 000            ! --types a=number,b=number --decimal-mark point ! {"a":1299.00,"b":1000}
+            a;b/-1.299,00;1.234.567         ! --types a=number,b=number --decimal-mark comma ! {"a":-1299.00,"b":1234567}
+            ID,AMOUNT/k,5                   ! --key-field id --types amount=number   ! k {"ID":"k","AMOUNT":5}
+            "x/y";b/1;2                     !                                        ! {"x\\ny":"1","b":"2"}
+            "/y",b/1,2                      !                                        ! {"y":"1","b":"2"}
+            5" disk,b/1,2                   !                                        ! {"5\\" disk":"1","b":"2"}
             a,b/,x                          ! --key-field a -k other                 ! {"a":"","b":"x"}
             a~,b/k,x                        ! --key-field a~                         ! k {"a~":"k","b":"x"}
             a,b/k,x                         ! --key-field a --key-schema s           ! "k" {"a":"k","b":"x"}
@@ -150,8 +165,8 @@ class CsvInputTest {
                 "\u221220",
                 "(20)",
                 "20-",
-                "1,234.5",
-                "1\u00a0234",
+                "12,34.5",
+                "1\u00a023",
                 "3 kg"
             })
     void shouldRefuseOtherSpellingsOfANumberOrKeepThemAsStrings(String cell) throws IOException {
@@ -175,18 +190,17 @@ class CsvInputTest {
                 Set.of("number"),
                 "note",
                 Set.of("null", "string"));
-        RecordSource source = new CsvInput(
+        CsvInput source = new CsvInput(
                 new TextInput(
                         new ByteArrayInputStream("zip,n,day,note\n12,12,2026-01-31,\n,,,x".getBytes(UTF_8)), UTF_8),
                 new CsvOptions(),
                 name -> types.getOrDefault(name, Set.of()),
-                new JsonWriter(),
                 notice -> {});
 
-        assertThat(Objects.requireNonNull(source.next()).value())
+        assertThat(Objects.requireNonNull(source.next(new JsonWriter())).value())
                 .asString(UTF_8)
                 .isEqualTo("{\"zip\":\"12\",\"n\":12,\"day\":\"2026-01-31\",\"note\":null}");
-        assertThat(Objects.requireNonNull(source.next()).value())
+        assertThat(Objects.requireNonNull(source.next(new JsonWriter())).value())
                 .asString(UTF_8)
                 .isEqualTo("{\"zip\":\"\",\"note\":\"x\"}");
     }

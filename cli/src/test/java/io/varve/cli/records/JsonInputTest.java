@@ -71,7 +71,7 @@ class JsonInputTest {
             {"key":"k"}                          | it has no value; for a tombstone, write "value":null
             {"value":{"id":1}}                   | "value" must be a string
             {"value":5}                          | "value" must be a string
-            {"value":"a","value":"b"}            | Duplicate field 'value'
+            {"value":"a","value":"b"}            | it has the field "value" twice
             {"value":"a","valueBase64":"YQ=="}   | it has both "value" and "valueBase64"
             {"valueBase64":"%"}                  | it is not valid JSON
             {"value":"\\ud800"}                  | contains an incomplete character

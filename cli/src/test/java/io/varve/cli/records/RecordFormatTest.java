@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.client.ConsumerRecord;
 import io.varve.client.Header;
+import io.varve.json.Times;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.List;
@@ -74,9 +75,9 @@ class RecordFormatTest {
 
     @Test
     void shouldAlwaysShowMilliseconds() {
-        assertThat(RecordFormat.rfc3339(0)).isEqualTo("1970-01-01T00:00:00.000Z");
-        assertThat(RecordFormat.rfc3339(60_000)).isEqualTo("1970-01-01T00:01:00.000Z");
-        assertThat(RecordFormat.rfc3339(1_010)).isEqualTo("1970-01-01T00:00:01.010Z");
+        assertThat(Times.rfc3339(0)).isEqualTo("1970-01-01T00:00:00.000Z");
+        assertThat(Times.rfc3339(60_000)).isEqualTo("1970-01-01T00:01:00.000Z");
+        assertThat(Times.rfc3339(1_010)).isEqualTo("1970-01-01T00:00:01.010Z");
     }
 
     @ParameterizedTest

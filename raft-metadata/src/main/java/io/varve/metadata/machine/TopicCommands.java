@@ -124,7 +124,9 @@ final class TopicCommands {
                     ErrorReason.ERROR_REASON_INVALID_PARTITIONS,
                     "topic " + t.name() + ": " + t.partitions() + " partitions, a topic has 1 to "
                             + TopicLimits.MAX_PARTITIONS,
-                    "ask for at least 1");
+                    t.partitions() < 1
+                            ? "ask for at least 1"
+                            : "ask for fewer, or spread the records over several topics");
         }
         return replicationRefusal(image, t, replicationFactor).or(() -> configRefusal(image, t, replicationFactor));
     }

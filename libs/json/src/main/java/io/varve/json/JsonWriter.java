@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.cli.records;
+package io.varve.json;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
@@ -10,8 +10,8 @@ import java.io.IOException;
 import java.util.function.UnaryOperator;
 
 /** Writes JSON values one after another, each into an array of its own. It cannot be used after a failure. Confined to one thread. */
-final class JsonWriter {
-    static final JsonFactory JSON = JsonFactory.builder()
+public final class JsonWriter {
+    public static final JsonFactory JSON = JsonFactory.builder()
             .enable(JsonWriteFeature.COMBINE_UNICODE_SURROGATES_IN_UTF8)
             .build()
             .setRootValueSeparator(null);
@@ -19,20 +19,20 @@ final class JsonWriter {
     private final ByteArrayBuilder bytes = new ByteArrayBuilder();
     private final JsonGenerator generator;
 
-    JsonWriter() throws IOException {
+    public JsonWriter() throws IOException {
         this(UnaryOperator.identity());
     }
 
-    JsonWriter(UnaryOperator<JsonGenerator> wrapper) throws IOException {
+    public JsonWriter(UnaryOperator<JsonGenerator> wrapper) throws IOException {
         generator = wrapper.apply(JSON.createGenerator(bytes));
     }
 
-    JsonGenerator generator() {
+    public JsonGenerator generator() {
         return generator;
     }
 
     /** Returns what the generator has written since the last call. */
-    byte[] take() throws IOException {
+    public byte[] take() throws IOException {
         generator.flush();
         byte[] value = bytes.toByteArray();
         bytes.reset();
@@ -40,7 +40,7 @@ final class JsonWriter {
     }
 
     /** Copies the value at the parser's position without white space. A number keeps its spelling, so it loses no digit. */
-    byte[] compact(JsonParser from) throws IOException {
+    public byte[] compact(JsonParser from) throws IOException {
         do {
             if (from.currentToken().isNumeric()) {
                 generator.writeNumber(from.getTextCharacters(), from.getTextOffset(), from.getTextLength());
