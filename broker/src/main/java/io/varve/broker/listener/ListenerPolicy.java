@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.listener;
 
+import io.varve.broker.security.Authentication;
+import io.varve.broker.security.Caller;
+import io.varve.broker.security.Origin;
+import io.varve.transport.http.HttpCall;
 import java.net.InetAddress;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * How a listener admits clients. <i>Immutable.</i>
@@ -18,5 +23,22 @@ public record ListenerPolicy(String name, boolean tls, boolean requiresLogin, bo
     /** Whether a password that a client sends as it is may be checked. */
     public boolean takesPasswordFrom(InetAddress client) {
         return tls || takesPlainPasswords || client.isLoopbackAddress();
+    }
+
+    /**
+     * Authenticates an HTTP request. Webhooks, and the clients of an earlier registry, send credentials that were not meant for this cluster, so
+     * those are ignored where no login is needed or possible.
+     */
+    public CompletableFuture<Caller> authenticate(HttpCall call, Authentication authentication) {
+        InetAddress client = call.remote().getAddress();
+        String header = call.header("Authorization");
+        return authentication.byHeader(
+                !requiresLogin && authentication.isDummyLogin(header) ? null : header,
+                new Authentication.HttpConnection(
+                        new Origin(name, client),
+                        client.isLoopbackAddress(),
+                        call.tls(),
+                        requiresLogin,
+                        takesPlainPasswords));
     }
 }

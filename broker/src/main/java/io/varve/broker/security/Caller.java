@@ -165,6 +165,15 @@ public final class Caller {
         return charge(QuotaType.REQUEST, (double) nanos / NANOS_PER_PERCENT);
     }
 
+    /** Charges one request of a protocol whose connections cannot be paused, or refuses it if the request quota is too far in debt. */
+    public void admitRequest() {
+        int waitMillis = worked(0);
+        if (waitMillis >= QuotaType.REQUEST.throttleMillisMax()) {
+            throw new BrokerException(quotaExceeded(QuotaType.REQUEST, waitMillis));
+        }
+        worked(REQUEST_OVERHEAD_NANOS);
+    }
+
     /** Wraps work that a listener cannot measure, because it runs on another thread, so that it is charged to the request quota. */
     public <Q, A> Function<Q, A> metered(Function<Q, A> work) {
         if (quota(QuotaType.REQUEST) == null) {

@@ -5,10 +5,8 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.listener.CallObserver;
 import io.varve.broker.listener.ClientListener;
 import io.varve.broker.listener.ListenerPolicy;
-import io.varve.broker.quota.QuotaType;
 import io.varve.broker.security.Authentication;
 import io.varve.broker.security.Caller;
-import io.varve.broker.security.Origin;
 import io.varve.proto.ErrorReasons;
 import io.varve.proto.v1.Error;
 import io.varve.record.Sizes;
@@ -19,10 +17,10 @@ import io.varve.transport.ListenerSocket;
 import io.varve.transport.http.AllowedHosts;
 import io.varve.transport.http.HttpCall;
 import io.varve.transport.http.HttpHandler;
+import io.varve.transport.http.HttpLimits;
 import io.varve.transport.http.HttpReply;
 import io.varve.transport.http.HttpServer;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -65,7 +63,8 @@ public final class RestListener implements ClientListener {
                         authentication,
                         new RestApi(registry),
                         calls,
-                        observer)));
+                        observer),
+                HttpLimits.LISTENER));
     }
 
     private record Handler(
@@ -110,27 +109,11 @@ public final class RestListener implements ClientListener {
 
         private CompletableFuture<HttpReply> serve(RestApi.Route route, HttpCall call, List<String> path, byte[] body) {
             observer.started(route.name());
-            InetAddress client = call.remote().getAddress();
-            var connection = new Authentication.HttpConnection(
-                    new Origin(policy.name(), client),
-                    client.isLoopbackAddress(),
-                    call.tls(),
-                    policy.requiresLogin(),
-                    policy.takesPlainPasswords());
-            // Clients keep the credentials of an earlier registry, and Confluent's ignores them unless it requires a
-            // login.
-            String header = call.header("Authorization");
-            boolean isIgnored = !policy.requiresLogin() && authentication.isDummyLogin(header);
-            return authentication
-                    .byHeader(isIgnored ? null : header, connection)
+            return policy.authenticate(call, authentication)
                     .thenComposeAsync(
                             login -> {
                                 Caller caller = login.during(route.name(), "", Caller.DEFAULT_TIMEOUT);
-                                int waitMillis = caller.worked(0);
-                                if (waitMillis >= QuotaType.REQUEST.throttleMillisMax()) {
-                                    throw new BrokerException(caller.quotaExceeded(QuotaType.REQUEST, waitMillis));
-                                }
-                                caller.worked(Caller.REQUEST_OVERHEAD_NANOS);
+                                caller.admitRequest();
                                 return caller.metered(route.handler()).apply(new RestCall(caller, call, path, body));
                             },
                             body.length == 0 ? Runnable::run : calls)

@@ -5,15 +5,27 @@ import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/** The head of a request, and the connection that it arrived on. <i>Immutable.</i> */
+/** The head of a request, and the connection that it arrived on. Its futures complete on the event loop. <i>Thread-safe.</i> */
 public final class HttpCall {
+    /** Browsers and curl send these bytes as they are, although a URI may not have them. */
+    private static final Pattern UNENCODED = Pattern.compile("[\\x80-\\xff\"<>\\[\\\\\\]^`{|}]");
+
+    final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    final CompletableFuture<Void> interrupted = new CompletableFuture<>();
+
+    private final Runnable disconnect;
     private final HttpRequest head;
     private final URI target;
     private final InetSocketAddress remote;
@@ -21,9 +33,17 @@ public final class HttpCall {
     private final @Nullable SSLSession tls;
 
     /** @throws IllegalArgumentException if the request's target is not a URI */
-    HttpCall(HttpRequest head, InetSocketAddress remote, InetSocketAddress local, @Nullable SSLSession tls) {
+    HttpCall(
+            HttpRequest head,
+            InetSocketAddress remote,
+            InetSocketAddress local,
+            @Nullable SSLSession tls,
+            Runnable disconnect) {
+        this.disconnect = disconnect;
         this.head = head;
-        this.target = URI.create(head.uri());
+        this.target = URI.create(UNENCODED
+                .matcher(head.uri())
+                .replaceAll(raw -> "%%%02X".formatted((int) raw.group().charAt(0))));
         this.remote = remote;
         this.local = local;
         this.tls = tls;
@@ -40,15 +60,28 @@ public final class HttpCall {
 
     /** Returns the non-empty segments of the path. It is split before it is decoded, so a segment may contain a slash. */
     public List<String> segments() {
+        return segments(StandardCharsets.UTF_8);
+    }
+
+    /** As {@link #segments()}. ISO 8859-1 gives each byte as one character. */
+    public List<String> segments(Charset charset) {
         return Stream.of(Objects.requireNonNullElse(target.getRawPath(), "").split("/"))
                 .filter(segment -> !segment.isEmpty())
-                .map(segment -> QueryStringDecoder.decodeComponent(segment.replace("+", "%2B")))
+                .map(segment -> QueryStringDecoder.decodeComponent(segment.replace("+", "%2B"), charset))
                 .toList();
     }
 
     /** Returns the decoded parameters of the query. */
     public Map<String, List<String>> parameters() {
-        return new QueryStringDecoder(target).parameters();
+        return parameters(StandardCharsets.UTF_8);
+    }
+
+    public Map<String, List<String>> parameters(Charset charset) {
+        return QueryStringDecoder.builder()
+                .charset(charset)
+                .semicolonIsNormalChar(true)
+                .build(target)
+                .parameters();
     }
 
     public @Nullable String query() {
@@ -71,5 +104,20 @@ public final class HttpCall {
     /** Returns null for a connection without TLS. */
     public @Nullable SSLSession tls() {
         return tls;
+    }
+
+    /** Runs an action when the request is over, with whether the socket has taken the whole response. */
+    public void whenEnded(Consumer<Boolean> action) {
+        var unused = ended.thenAccept(action);
+    }
+
+    /** Runs an action when the request should stop waiting, because the client has closed its side or the server is stopping. */
+    public void whenInterrupted(Runnable action) {
+        var unused = interrupted.thenRun(action);
+    }
+
+    /** Closes the connection, unless the request is over. */
+    public void disconnect() {
+        disconnect.run();
     }
 }

@@ -2,9 +2,12 @@
 package io.varve.transport.http;
 
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -16,15 +19,21 @@ final class HttpConnections {
     /** This many transfers are allowed whatever their size, because one scrape of a large node can exceed the whole limit. */
     private static final int TRANSFERS_MIN = 4;
 
+    final BodyBudget bodies;
+
     private final HttpLimits limits;
 
     /** In the order of their last change of phase. */
     private final Set<HttpConnection> open = new LinkedHashSet<>();
 
-    private long handledBytes;
+    /** The connections with buffers that {@link #bodies} does not count, and their bytes, in the same order. */
+    private final SequencedMap<HttpConnection, Integer> holders = new LinkedHashMap<>();
+
+    private long heldBytes;
 
     HttpConnections(HttpLimits limits) {
         this.limits = limits;
+        this.bodies = new BodyBudget(limits.bufferedBytes());
     }
 
     void opened(HttpConnection connection) {
@@ -44,37 +53,36 @@ final class HttpConnections {
     void advanced(HttpConnection connection) {
         if (open.remove(connection)) {
             open.add(connection);
+            release(connection);
         }
     }
 
     void closed(HttpConnection connection) {
         open.remove(connection);
+        release(connection);
     }
 
-    /** Closes the oldest transfers until the others fit. */
-    void limitTransfers() {
-        List<HttpConnection> transfers =
-                open.stream().filter(one -> one.transferBytes() > 0).toList();
-        long bytes = transfers.stream().mapToLong(HttpConnection::transferBytes).sum();
-        for (int i = 0; bytes > limits.bufferedBytes() && i < transfers.size() - TRANSFERS_MIN; i++) {
-            bytes -= transfers.get(i).transferBytes();
-            transfers
-                    .get(i)
+    /** Notes what a connection buffers now, and closes the oldest holders until the others fit. */
+    void holds(HttpConnection connection, int bytes) {
+        if (bytes == 0 || !open.contains(connection)) {
+            release(connection);
+            return;
+        }
+        heldBytes += bytes - Objects.requireNonNullElse(holders.put(connection, bytes), 0);
+        while (heldBytes > limits.bufferedBytes() && holders.size() > TRANSFERS_MIN) {
+            holders.firstEntry()
+                    .getKey()
                     .evict("the HTTP port has reached its limit of " + limits.bufferedBytes()
                             + " buffered bytes, and this client's transfer was the oldest");
         }
     }
 
-    /** Returns whether a handler may be given a body of this size. If so, {@link #release} must follow when the handler has finished. */
-    boolean reserve(int bodyBytes) {
-        if (handledBytes + bodyBytes > limits.bufferedBytes()) {
-            return false;
-        }
-        handledBytes += bodyBytes;
-        return true;
+    private void release(HttpConnection connection) {
+        heldBytes -= Objects.requireNonNullElse(holders.remove(connection), 0);
     }
 
-    void release(int bodyBytes) {
-        handledBytes -= bodyBytes;
+    /** Lets each connection end after its current request. */
+    void drain() {
+        List.copyOf(open).forEach(HttpConnection::drain);
     }
 }

@@ -5,17 +5,23 @@ import io.varve.transport.EventLoops;
 import io.varve.transport.ListenerSocket;
 import io.varve.transport.SocketServer;
 import java.io.IOException;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Serves HTTP/1.0 and HTTP/1.1 on one event loop. No thread waits for a client, and no client's name is looked up. <i>Thread-safe.</i>
  */
 public final class HttpServer implements AutoCloseable {
     private final Runnable closeLoops;
+    private final Runnable drainConnections;
     private final SocketServer socket;
 
-    private HttpServer(Runnable closeLoops, SocketServer socket) {
+    private HttpServer(Runnable closeLoops, ListenerSocket at, EventLoops loop, HttpHandler handler, HttpLimits limits)
+            throws IOException {
+        HttpConnections all = new HttpConnections(limits);
         this.closeLoops = closeLoops;
-        this.socket = socket;
+        this.drainConnections = () -> loop.workers().execute(all::drain);
+        this.socket =
+                SocketServer.start(loop, at, channel -> new HttpConnection(channel, handler, all, limits).start());
     }
 
     /**
@@ -31,7 +37,7 @@ public final class HttpServer implements AutoCloseable {
     static HttpServer start(ListenerSocket socket, HttpHandler handler, HttpLimits limits) throws IOException {
         EventLoops loops = EventLoops.open("http", 1);
         try {
-            return new HttpServer(loops::close, listen(socket, loops, handler, limits));
+            return new HttpServer(loops::close, socket, loops, handler, limits);
         } catch (IOException | RuntimeException e) {
             loops.close();
             throw e;
@@ -39,19 +45,20 @@ public final class HttpServer implements AutoCloseable {
     }
 
     /** Listens from now on, on one of the given event loops, so that it needs no thread. */
-    public static HttpServer start(ListenerSocket socket, EventLoops shared, HttpHandler handler) throws IOException {
-        return new HttpServer(() -> {}, listen(socket, shared.oneWorker(), handler, HttpLimits.LISTENER));
-    }
-
-    private static SocketServer listen(ListenerSocket socket, EventLoops loop, HttpHandler handler, HttpLimits limits)
+    public static HttpServer start(ListenerSocket socket, EventLoops shared, HttpHandler handler, HttpLimits limits)
             throws IOException {
-        HttpConnections all = new HttpConnections(limits);
-        return SocketServer.start(loop, socket, channel -> new HttpConnection(channel, handler, all, limits).start());
+        return new HttpServer(() -> {}, socket, shared.oneWorker(), handler, limits);
     }
 
-    /** Accepts no more connections. */
+    /** Accepts no more connections, and ends each open one after its current request. */
     public void drain() {
         socket.drain();
+        drainConnections.run();
+    }
+
+    /** Blocks until all connections are closed, or for this long. */
+    public void awaitIdle(long nanos) throws InterruptedException {
+        socket.connections().newCloseFuture().await(nanos, TimeUnit.NANOSECONDS);
     }
 
     /** Closes the open connections without blocking, and keeps accepting new ones. */

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.buffer.Unpooled;
 import io.varve.transport.ListenerSocket;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -25,6 +27,7 @@ class HttpServerTest implements HttpHandler {
     private static final Duration NEVER = Duration.ofHours(1);
     private static final Duration SOON = Duration.ofMillis(200);
     private static final int BODY_BYTES = 100;
+    private static final int UPLOAD_BYTES = 40_000;
 
     /** More than the buffers of two sockets hold. */
     private static final int LARGE_BYTES = 16 << 20;
@@ -32,18 +35,35 @@ class HttpServerTest implements HttpHandler {
     private final HttpReply large = HttpReply.of(200, "text/plain", "x".repeat(LARGE_BYTES));
     private final CompletableFuture<HttpReply> held = new CompletableFuture<>();
     private final Semaphore heldCalls = new Semaphore(0);
+    private final Semaphore admissions = new Semaphore(0);
+    private final CompletableFuture<Boolean> isStreamSent = new CompletableFuture<>();
     private final List<Socket> sockets = new ArrayList<>();
     private HttpServer server;
 
     @Override
     public int maxBodyBytes(HttpCall call) {
-        return BODY_BYTES;
+        return call.query() == null ? BODY_BYTES : UPLOAD_BYTES;
+    }
+
+    @Override
+    public CompletableFuture<@Nullable HttpReply> admit(HttpCall call) {
+        admissions.release();
+        return completedFuture("refused".equals(call.query()) ? HttpReply.text(401, "log in") : null);
     }
 
     @Override
     public CompletableFuture<HttpReply> handle(HttpCall call, byte @Nullable [] body) {
         return switch (call.path()) {
             case "/large" -> completedFuture(large);
+            case "/stream", "/endless" -> {
+                call.whenEnded(isStreamSent::complete);
+                AtomicInteger left = new AtomicInteger(call.path().equals("/stream") ? 2 : Integer.MAX_VALUE);
+                yield completedFuture(HttpReply.of(
+                        200,
+                        "text/plain",
+                        () -> completedFuture(
+                                left.getAndDecrement() == 0 ? null : Unpooled.copiedBuffer("part".repeat(4), UTF_8))));
+            }
             case "/broken" -> throw new IllegalStateException("expected by the test");
             case "/held" -> {
                 heldCalls.release();
@@ -110,6 +130,7 @@ class HttpServerTest implements HttpHandler {
         assertThat(ask("GET / HTTP/1.1\r\nCookie: " + "a".repeat(40_000) + "\r\n\r\n"))
                 .startsWith("HTTP/1.1 431");
         assertThat(ask("GET / HTTP/1.1\r\n" + "a:\r\n".repeat(201) + "\r\n")).startsWith("HTTP/1.1 431");
+        assertThat(ask("GET /€|[1] HTTP/1.0\r\n\r\n")).contains("</€|[1] >");
         assertThat(ask("GET /% HTTP/1.1\r\n\r\n")).startsWith("HTTP/1.1 400");
         assertThat(ask("hello\r\n\r\n")).startsWith("HTTP/1.1 400");
         assertThat(ask("GET /broken HTTP/1.0\r\n\r\n")).startsWith("HTTP/1.1 500");
@@ -145,17 +166,50 @@ class HttpServerTest implements HttpHandler {
     }
 
     @Test
-    void shouldRefuseBodiesButNotProbesWhileHandlersHoldTooManyBytes() throws Exception {
-        start(new HttpLimits(100, BODY_BYTES, NEVER, NEVER));
-        Socket first = send(post("/held", BODY_BYTES));
+    void shouldLetLargeBodiesButNotSmallOnesWaitWhileHandlersHoldTheMemory() throws Exception {
+        start(new HttpLimits(100, UPLOAD_BYTES, NEVER, NEVER));
+        Socket first = send(post("/held?large", UPLOAD_BYTES));
         heldCalls.acquire();
+        Socket second = send(post("/held?large", UPLOAD_BYTES));
+        admissions.acquire(2);
 
-        assertThat(ask(post("/a", 1))).startsWith("HTTP/1.1 503");
-        assertThat(ask("GET /probe HTTP/1.0\r\n\r\n")).startsWith("HTTP/1.1 200");
+        assertThat(ask(post("/a", 1))).startsWith("HTTP/1.1 200");
+        assertThat(ask(post("/a?refused", UPLOAD_BYTES))).startsWith("HTTP/1.1 401");
+        assertThat(heldCalls.availablePermits()).isZero();
 
         held.complete(HttpReply.text(200, "<held>"));
-        rest(first);
-        assertThat(ask(post("/a", BODY_BYTES))).startsWith("HTTP/1.1 200");
+        assertThat(rest(first)).contains("<held>");
+        assertThat(rest(second)).contains("<held>");
+        assertThat(ask(post("/a?large", UPLOAD_BYTES))).endsWith("</a " + "b".repeat(UPLOAD_BYTES) + ">\n");
+    }
+
+    @Test
+    void shouldCloseASlowSenderWhoseMemoryAnotherNeeds() throws Exception {
+        start(new HttpLimits(100, UPLOAD_BYTES, NEVER, NEVER));
+        Socket slow = send(post("/a?large", UPLOAD_BYTES).substring(0, UPLOAD_BYTES / 2));
+        admissions.acquire();
+
+        assertThat(ask(post("/b?large", UPLOAD_BYTES))).startsWith("HTTP/1.1 200");
+        assertThat(rest(slow)).isEmpty();
+    }
+
+    @Test
+    void shouldStreamInChunksUnlessTheClientPredatesThem() throws Exception {
+        start(HttpLimits.DEFAULT);
+        String part = "part".repeat(4);
+
+        assertThat(ask("GET /stream HTTP/1.1\r\n\r\nGET /stream HTTP/1.0\r\n\r\n"))
+                .contains(("10\r\n" + part + "\r\n").repeat(2) + "0\r\n\r\nHTTP/1.1 200")
+                .endsWith("\r\n\r\n" + part + part);
+        assertThat(isStreamSent.get()).isTrue();
+    }
+
+    @Test
+    void shouldEndAStreamThatIsNotRead() throws Exception {
+        start(new HttpLimits(100, 1 << 20, SOON, NEVER));
+        send("GET /endless HTTP/1.1\r\n\r\n");
+
+        assertThat(isStreamSent.get()).isFalse();
     }
 
     @Test
