@@ -8,7 +8,7 @@
 #   console          http://localhost:7180
 #
 # Add any of these features, which .env then keeps for every later command. ./compose-features --help describes them.
-#   ./compose-features add secure mqtt schemas tiering four monitoring
+#   ./compose-features add secure http mqtt schemas tiering four monitoring
 #   docker compose up -d
 # This file works with docker-compose 1.28 or later and with docker compose.
 

@@ -35,6 +35,7 @@
     <module>listeners/grpc</module>
     <module>listeners/kafka</module>
     <module>listeners/mqtt</module>
+    <module>listeners/http</module>
     <module>features/mirror</module>
     <module>features/tiering</module>
     <module>features/schemas</module>
@@ -211,6 +212,11 @@
       <dependency>
         <groupId>io.varve</groupId>
         <artifactId>varve-mqtt-listener</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.varve</groupId>
+        <artifactId>varve-http-listener</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

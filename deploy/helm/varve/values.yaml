@@ -107,6 +107,14 @@ mqtt:
 schemaRegistry:
   enabled: false
 
+# The HTTP API, on port 8082 of the service RELEASE. With security.secret, it uses TLS and requires authentication.
+httpApi:
+  enabled: false
+  # Further host names under which it answers, such as that of an ingress.
+  hosts: []
+  # The origins of the web pages that may use it, such as https://app.example.com.
+  origins: []
+
 # The volume of each node. Kubernetes does not allow changing these values on an existing StatefulSet.
 storage:
   size: 50Gi

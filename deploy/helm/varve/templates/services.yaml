@@ -15,6 +15,9 @@ spec:
     # The target port is named, so that a pod receives no requests until it has the listener.
     - {name: schemas, port: 8081, targetPort: schemas}
     {{- end }}
+    {{- if .Values.httpApi.enabled }}
+    - {name: http-api, port: 8082, targetPort: http-api}
+    {{- end }}
 ---
 # A headless service, which gives each node a DNS name.
 apiVersion: v1

@@ -13,6 +13,7 @@ import io.varve.broker.diagnostics.Diagnostics;
 import io.varve.broker.group.GroupOperations;
 import io.varve.broker.group.LocalGroups;
 import io.varve.broker.mqtt.admin.MqttAdmin;
+import io.varve.broker.pubsub.PubSub;
 import io.varve.broker.queue.NodeQueues;
 import io.varve.broker.queue.QueueOperations;
 import io.varve.broker.queue.admin.QueueAdmin;
@@ -37,6 +38,7 @@ public record Broker(
         Supplier<MetadataImage> image,
         Authentication authentication,
         DataPlane data,
+        PubSub pubSub,
         AdminOperations admin,
         MetadataWatchers watchers,
         GroupOperations groups,
@@ -77,6 +79,7 @@ public record Broker(
                 context.image(),
                 authentication,
                 data,
+                new PubSub(data, groups, admin.autoCreator()),
                 admin,
                 watchers,
                 groups,

@@ -69,7 +69,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** One table of ACL, quota, metric and audit cases, on each path that records take into and out of a node. */
 @Timeout(60)
 @ParameterizedClass
-@EnumSource(RefusedBatches.Path.class)
+@EnumSource(value = RefusedBatches.Path.class, mode = EnumSource.Mode.EXCLUDE, names = "HTTP")
 class DataPathsTest {
     private static final String USER = "ANONYMOUS";
     private static final String OK = "NONE";
@@ -221,6 +221,7 @@ class DataPathsTest {
     private Result produce() throws Exception {
         byte[] batch = TestBatch.of(1, VALUE_BYTES);
         return switch (path) {
+            case HTTP -> throw new AssertionError("HTTP reports no throttle time; see HttpListenerTest");
             case KAFKA -> {
                 var response = kafka.connect().ask((short) 11, RecordRequests.produce(NAME, ByteBuffer.wrap(batch)));
                 yield result(RecordRequests.produced(response).errorCode(), response.throttleTimeMs());
@@ -248,6 +249,7 @@ class DataPathsTest {
 
     private Result consume() throws Exception {
         return switch (path) {
+            case HTTP -> throw new AssertionError("HTTP reports no throttle time; see HttpListenerTest");
             case KAFKA -> {
                 var response = kafka.connect().ask((short) 12, RecordRequests.fetch(NAME, 0));
                 yield result(RecordRequests.fetched(response).errorCode(), response.throttleTimeMs());

@@ -44,7 +44,9 @@ class ArchitectureTest {
     /** What a listener may see: the broker, and the modules that the broker sees. */
     private static final List<String> LISTENER = plus(CORES, "transport", "broker");
 
-    private static final String[] LISTENERS = {"io.varve.grpc..", "io.varve.kafka..", "io.varve.mqtt.."};
+    private static final String[] LISTENERS = {
+        "io.varve.grpc..", "io.varve.kafka..", "io.varve.mqtt..", "io.varve.http.."
+    };
 
     /** Package of each module, and the modules that it may depend on directly. */
     private static final Map<String, List<String>> ARROWS = new TreeMap<>(Map.ofEntries(
@@ -52,6 +54,7 @@ class ArchitectureTest {
             Map.entry("loop", List.of()),
             Map.entry("memory", List.of()),
             Map.entry("proto", List.of()),
+            Map.entry("json", List.of("proto", "record")),
             Map.entry("transport", List.of("proto")),
             Map.entry("storage", List.of("loop", "record")),
             Map.entry("replication", List.of("loop", "memory", "record", "storage", "transport")),
@@ -65,16 +68,17 @@ class ArchitectureTest {
             Map.entry("grpc", LISTENER),
             Map.entry("kafka", LISTENER),
             Map.entry("mqtt", LISTENER),
+            Map.entry("http", plus(LISTENER, "json")),
             Map.entry("mirror", LISTENER),
             Map.entry("tiering", LISTENER),
             Map.entry("schemas", LISTENER),
             Map.entry("client", List.of("proto", "record", "transport")),
-            Map.entry("node", plus(LISTENER, "grpc", "kafka", "mqtt", "mirror", "tiering", "schemas")),
+            Map.entry("node", plus(LISTENER, "grpc", "kafka", "mqtt", "http", "mirror", "tiering", "schemas")),
             Map.entry("simulation", plus(CORES, "broker", "client", "mirror", "tiering", "node")),
             Map.entry("testkit", List.of("record", "client")),
             Map.entry("testcontainers", List.of()),
             Map.entry("spring", List.of("client", "testcontainers")),
-            Map.entry("cli", List.of("proto", "client"))));
+            Map.entry("cli", List.of("proto", "json", "client"))));
 
     /** Every module that has it on its class path may format sizes, and find the partition of a key. */
     private static final DescribedPredicate<JavaClass> SHARED =

@@ -33,6 +33,10 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -69,6 +73,7 @@ class SmokeIT {
                 (id, files) -> files.withKafka(Ports.run(1))
                         .withMqtt()
                         .withSchemaRegistry()
+                        .withHttpApi()
                         .with("coordinator.loops", id * id));
         nodes.startAll();
         client = VarveClient.builder()
@@ -142,6 +147,27 @@ class SmokeIT {
             producer.sendSync(ProducerRecord.of("accounts", "ann", "2"));
 
             assertThat(accounts.update("ann", before -> before + "3")).isEqualTo("23");
+        }
+    }
+
+    @Test
+    void shouldReadThroughEveryNodeWhatWasPostedToAnother() throws Exception {
+        client.admin().createTopic(NewTopic.of("hooks", 3, 3)).join();
+
+        try (HttpClient http = HttpClient.newHttpClient()) {
+            for (int id = 1; id <= 3; id++) {
+                var post = HttpRequest.newBuilder(URI.create(nodes.files(id).httpApiUrl() + "/v1/topics/hooks/records"))
+                        .POST(HttpRequest.BodyPublishers.ofString("hook " + id));
+                var get = HttpRequest.newBuilder(
+                        URI.create(nodes.files(id % 3 + 1).httpApiUrl() + "/v1/topics/hooks/records"));
+
+                assertThat(http.send(post.build(), HttpResponse.BodyHandlers.ofString())
+                                .body())
+                        .contains("offsets");
+                assertThat(http.send(get.build(), HttpResponse.BodyHandlers.ofString())
+                                .body())
+                        .contains("hook " + id);
+            }
         }
     }
 

@@ -12,14 +12,15 @@ import org.testcontainers.utility.DockerImageName;
 
 /**
  * A Testcontainers container that runs a single node for Varve and Kafka clients. Other containers on the same network
- * reach the node under its last network alias, on port 9171 for gRPC, port 9094 for the Kafka protocol and port 8081
- * for the schema registry.
+ * reach the node under its last network alias, on port 9171 for gRPC, port 9094 for the Kafka protocol, port 8081
+ * for the schema registry and port 8082 for the HTTP API.
  */
 public class VarveContainer extends GenericContainer<VarveContainer> {
     private static final int GRPC = 7171;
     private static final int KAFKA = 9092;
     private static final int HTTP = 7180;
     private static final int SCHEMAS = 8081;
+    private static final int HTTP_API = 8082;
     private static final String LISTENERS = "/tmp/listeners";
 
     /**
@@ -38,9 +39,10 @@ public class VarveContainer extends GenericContainer<VarveContainer> {
      */
     public VarveContainer(DockerImageName image) {
         super(image);
-        withExposedPorts(GRPC, KAFKA, HTTP, SCHEMAS);
-        // An older image ignores this variable, but would refuse the listener in its list.
+        withExposedPorts(GRPC, KAFKA, HTTP, SCHEMAS, HTTP_API);
+        // An older image ignores these variables, but would refuse the listeners in its list.
         withEnv("VARVE_SCHEMA_REGISTRY_BIND", "0.0.0.0:" + SCHEMAS);
+        withEnv("VARVE_HTTP_API_BIND", "0.0.0.0:" + HTTP_API);
         withEnv("VARVE_BOOTSTRAP", "localhost:9171"); // for commands inside
         withSetting("disk.watermark.soft.bytes", "0");
         withSetting("disk.watermark.hard.bytes", "0");
@@ -74,6 +76,11 @@ public class VarveContainer extends GenericContainer<VarveContainer> {
     /** Returns the {@code schema.registry.url} for serializers on the host. The container must be running. */
     public String getSchemaRegistryUrl() {
         return "http://" + getHost() + ":" + getMappedPort(SCHEMAS);
+    }
+
+    /** Returns the URL of the HTTP API for clients on the host, without a path. The container must be running. */
+    public String getHttpUrl() {
+        return "http://" + getHost() + ":" + getMappedPort(HTTP_API);
     }
 
     @Override

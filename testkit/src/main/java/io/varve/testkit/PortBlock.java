@@ -22,6 +22,7 @@ final class PortBlock implements AutoCloseable {
         KAFKA,
         MQTT,
         SCHEMAS,
+        HTTP_API,
         PEER,
         RAFT,
         HTTP

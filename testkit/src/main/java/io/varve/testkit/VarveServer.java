@@ -81,7 +81,8 @@ public final class VarveServer implements AutoCloseable {
                     "public=" + ports.address(id, PortBlock.Use.GRPC) + ",kafka:kafka="
                             + ports.address(id, PortBlock.Use.KAFKA) + ",mqtt:mqtt="
                             + ports.address(id, PortBlock.Use.MQTT) + ",schemas:schema-registry="
-                            + ports.address(id, PortBlock.Use.SCHEMAS),
+                            + ports.address(id, PortBlock.Use.SCHEMAS) + ",http-api:http="
+                            + ports.address(id, PortBlock.Use.HTTP_API),
                     "peer.bind",
                     ports.address(id, PortBlock.Use.PEER),
                     "raft.bind",
@@ -160,6 +161,17 @@ public final class VarveServer implements AutoCloseable {
     /** Returns the URL of node 1's schema registry, for the {@code schema.registry.url} setting of serializers. */
     public String schemaRegistryUrl() {
         return "http://" + ports.address(1, PortBlock.Use.SCHEMAS);
+    }
+
+    /** Returns the URL of node 1's HTTP API, without a path. */
+    public String httpUrl() {
+        return httpUrl(1);
+    }
+
+    /** Returns the URL of a node's HTTP API, without a path. */
+    public String httpUrl(int node) {
+        var unused = node(node);
+        return "http://" + ports.address(node, PortBlock.Use.HTTP_API);
     }
 
     private String addresses(PortBlock.Use use) {

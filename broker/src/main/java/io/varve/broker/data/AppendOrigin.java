@@ -11,6 +11,8 @@ public enum AppendOrigin {
     GRPC_STREAM,
     /** The records of a unary call, which this node has encoded. */
     GRPC_UNARY,
+    /** An HTTP request, whose batches reach their leaders as those of a publisher. */
+    HTTP,
     /** The records of a unary call that another node has received, and this leader has encoded. */
     FORWARDED,
     /** A batch that a node has encoded for a {@code Publish} call, under the producer id of a publisher. */
@@ -61,6 +63,7 @@ public enum AppendOrigin {
             case KAFKA -> RefusedBatches.Path.KAFKA;
             case GRPC_STREAM -> RefusedBatches.Path.GRPC_STREAM;
             case GRPC_UNARY -> RefusedBatches.Path.GRPC_UNARY;
+            case HTTP -> RefusedBatches.Path.HTTP;
             case FORWARDED, PUBLISHER, DEAD_LETTER, MQTT -> null;
         };
     }

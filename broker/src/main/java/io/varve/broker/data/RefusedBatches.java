@@ -15,7 +15,8 @@ public interface RefusedBatches {
     enum Path {
         KAFKA,
         GRPC_STREAM,
-        GRPC_UNARY
+        GRPC_UNARY,
+        HTTP
     }
 
     /**

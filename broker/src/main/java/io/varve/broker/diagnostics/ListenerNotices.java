@@ -18,13 +18,13 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.IntFunction;
 
 /**
- * Finds nodes that lack MQTT or the schema registry although other nodes have them. Nodes do not register these listeners in the metadata, so
+ * Finds nodes that lack MQTT, the schema registry or the HTTP API although other nodes have them. Nodes do not register these listeners in the metadata, so
  * this reads their settings, which every release reports. It compares protocols and not names, because any such listener serves any client.
  */
 final class ListenerNotices {
 
     /** The protocols whose listeners are not advertised. {@link HealthCheck} compares the others. */
-    private static final List<String> PROTOCOLS = List.of("mqtt", "mqtt-ws", "schema-registry");
+    private static final List<String> PROTOCOLS = List.of("mqtt", "mqtt-ws", "schema-registry", "http");
 
     private ListenerNotices() {}
 

@@ -5,17 +5,14 @@ import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.ReadSession;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Refusals;
-import io.varve.broker.peer.LeaderRouter.Effect;
 import io.varve.broker.pubsub.member.MemberPorts;
 import io.varve.broker.pubsub.member.MemberSettings;
 import io.varve.broker.pubsub.member.StreamMember;
 import io.varve.broker.security.Caller;
 import io.varve.group.StreamMembers;
-import io.varve.metadata.image.PartitionImage;
 import io.varve.metadata.image.TopicImage;
 import io.varve.proto.Uuids;
 import io.varve.proto.internal.v1.ForwardConsumeRequest;
-import io.varve.proto.internal.v1.ForwardConsumeResponse;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommitOffsetsResponse;
 import io.varve.proto.v1.ConsumeRequest;
@@ -50,12 +47,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConsumeSession {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
-
-    /** A read may wait for the budget of its leader, or for the remote store. */
-    private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
-
-    /** A read that takes longer passes its turn on, so that a hanging leader or store does not stop the other streams. */
-    private static final long TURN_MILLIS = 500;
 
     private static final long HELD_BYTES_MAX = 2 << 20;
 
@@ -253,39 +244,17 @@ public final class ConsumeSession {
         @Override
         public void read(ForwardConsumeRequest request, Consumer<ReadResponse> answered, Consumer<Error> failed) {
             ReadRequest read = request.getRead();
-            UUID topicId = Uuids.fromBytes(request.getTopicId());
-            int knownEpoch = plane.router()
-                    .image()
-                    .partition(topicId, read.getPartition())
-                    .map(PartitionImage::leaderEpoch)
-                    .orElse(0);
-            ForwardConsumeRequest fenced = request.toBuilder() // P32
-                    .setLeaderEpoch(Math.max(knownEpoch, request.getLastReadEpoch()))
-                    .build();
             permits.readStarted();
-            CompletableFuture<Void> done = CompletableFuture.completedFuture(
-                            plane.router().toPartition(topicId, read.getPartition()))
-                    .thenCompose(route -> route.call(
-                            fenced, ForwardConsumeResponse.class, READ_TIMEOUT, Effect.QUERY, this::readHere))
+            CompletableFuture<Void> done = node.read(request)
                     .whenComplete((found, failure) -> permits.readEnded())
-                    .thenAccept(found -> arrived(read, found.getRead(), answered, failed))
+                    .thenAccept(found -> arrived(read, found, answered, failed))
                     .exceptionally(failure -> {
                         post(core -> failed.accept(BrokerException.errorOf(failure)));
                         return null;
                     });
             if (read.getMaxWaitMs() == 0) {
-                var unused = done.copy()
-                        .completeOnTimeout(null, TURN_MILLIS, TimeUnit.MILLISECONDS)
-                        .thenRun(node.turns::giveBack);
+                node.endTurnAfter(done);
             }
-        }
-
-        private CompletableFuture<ForwardConsumeResponse> readHere(ForwardConsumeRequest request) {
-            ReadSession session = node.leader.reads();
-            return node.leader
-                    .consume(session, request, READ_TIMEOUT)
-                    .orTimeout(READ_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-                    .whenComplete((done, failure) -> session.close());
         }
 
         /** Charges or drops the records on the thread that received them, so that the queue of the call threads stays within the budget. */

@@ -32,6 +32,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /** One {@code Publish} call. It sends each batch to its leader until the batch has a final result. <i>Its steps run one at a time</i>, on any thread. */
@@ -50,7 +51,7 @@ final class PublishCall {
     private final Set<Integer> mayBeStored = new HashSet<>();
     private final AtomicInteger diskThrottleMillis = new AtomicInteger();
 
-    private PublishCall(DataPlane plane, Caller caller, PublishRequest request) {
+    private PublishCall(DataPlane plane, Caller caller, PublishRequest request, IntFunction<@Nullable Integer> chosen) {
         this.plane = plane;
         this.caller = caller;
         this.topic = request.getTopic();
@@ -61,23 +62,34 @@ final class PublishCall {
                 .filter(TopicConfigCatalog::isCompacted)
                 .isPresent();
         this.records = new RoutedRecords(
-                request, token, caller.principal(), needsKeys, plane.clock().currentTimeMillis());
+                request,
+                chosen,
+                token,
+                caller.principal(),
+                needsKeys,
+                plane.clock().currentTimeMillis());
         this.retries = new Retries(plane, caller);
     }
 
     /**
      * Starts an authorized request. Completing the future ends the retries.
      *
+     * @param chosen gives the partition of the record with an index, or null to route it by its key
      * @throws BrokerException if the request is invalid, or the quota or the budget refuses it
      */
-    static CompletableFuture<PublishResponse> start(DataPlane plane, Caller caller, PublishRequest request) {
-        Appender appender = plane.appender(caller, AppendOrigin.GRPC_UNARY);
+    static CompletableFuture<PublishResponse> start(
+            DataPlane plane,
+            Caller caller,
+            AppendOrigin origin,
+            PublishRequest request,
+            IntFunction<@Nullable Integer> chosen) {
+        Appender appender = plane.appender(caller, origin);
         try (appender) {
             int throttleMillis = caller.produced(0);
             if (throttleMillis > 0) {
                 throw new BrokerException(caller.quotaExceeded(QuotaType.PRODUCE, throttleMillis));
             }
-            PublishCall call = new PublishCall(plane, caller, request);
+            PublishCall call = new PublishCall(plane, caller, request, chosen);
             Runnable release = appender.chargeOrRefuse(call.records.sizeBytes());
             caller.produced(call.records.sizeBytes());
             var unused = call.send(call.records.batches())

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.IntFunction;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -35,10 +36,17 @@ final class RoutedRecords {
     private final List<PublishedBatch> batches = new ArrayList<>();
 
     /**
+     * @param chosen gives the partition of the record with an index, or null to route it by its key
      * @param needsKeys whether the topic is compacted, and would keep a record without a key forever
      * @throws BrokerException if the request is invalid
      */
-    RoutedRecords(PublishRequest request, PublishToken token, String principal, boolean needsKeys, long nowMillis) {
+    RoutedRecords(
+            PublishRequest request,
+            IntFunction<@Nullable Integer> chosen,
+            PublishToken token,
+            String principal,
+            boolean needsKeys,
+            long nowMillis) {
         int count = request.getRecordsCount();
         if (count == 0) {
             throw invalid(request, "the request has no records", "");
@@ -63,7 +71,7 @@ final class RoutedRecords {
             }
             byte[] key = record.hasKey() ? record.getKey().toByteArray() : null;
             int byKey = key == null ? token.keylessPartition() : Murmur2.partitionOf(key, token.partitions());
-            partitionOfRecord[i] = request.hasPartition() ? request.getPartition() : byKey;
+            partitionOfRecord[i] = Objects.requireNonNullElse(chosen.apply(i), byKey);
             open.computeIfAbsent(partitionOfRecord[i], partition -> new OpenBatch(expectedBytes))
                     .add(record, key, nowMillis);
         }

@@ -51,7 +51,8 @@ final class LocalStatus extends Subcommand {
                 "KAFKA",
                 "MQTT",
                 "MQTT-WS",
-                "SCHEMA-REGISTRY");
+                "SCHEMA-REGISTRY",
+                "HTTP-API");
         String scheme = new LocalSecurity(local).isOn() ? "https://" : "http://";
         for (LocalNode node : nodes) {
             Map<String, String> addresses = node.addresses().all();
@@ -67,7 +68,8 @@ final class LocalStatus extends Subcommand {
                     node.address(OptionalListener.KAFKA).orElse("-"),
                     node.address(OptionalListener.MQTT).orElse("-"),
                     node.address(OptionalListener.MQTT_WS).orElse("-"),
-                    node.address(OptionalListener.SCHEMAS).map(scheme::concat).orElse("-"));
+                    node.address(OptionalListener.SCHEMAS).map(scheme::concat).orElse("-"),
+                    node.address(OptionalListener.HTTP_API).map(scheme::concat).orElse("-"));
         }
         console().print(table.render());
         return ExitStatus.OK.code();

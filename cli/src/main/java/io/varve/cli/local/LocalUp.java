@@ -114,6 +114,7 @@ final class LocalUp extends Subcommand {
         printAddresses(up, OptionalListener.MQTT_WS, "MQTT over WebSocket: ", "ws" + tls + "://%s/mqtt", " ");
         printAddresses(
                 up, OptionalListener.SCHEMAS, "schema registry: schema.registry.url=", "http" + tls + "://%s", ",");
+        printAddresses(up, OptionalListener.HTTP_API, "HTTP API: ", "http" + tls + "://%s", " ");
         String own = security.isOn() ? security.saveProfile(profiles, up.bootstrap()) : "";
         if (security.isOn()) {
             println("the credentials are in the profile " + own

@@ -19,6 +19,7 @@ record NodeAddresses(int portBase) {
     private static final int MQTT = 3;
     private static final int MQTT_WS = 4;
     private static final int SCHEMAS = 5;
+    private static final int HTTP_API = 6;
     private static final int START = 8;
     private static final int HTTP = 9;
     private static final int KAFKA = 9092 - DEFAULT_PORT_BASE;
@@ -61,15 +62,16 @@ record NodeAddresses(int portBase) {
     OptionalInt port(OptionalListener listener) {
         int port = switch (listener) {
             case KAFKA -> portBase + KAFKA;
-            case MQTT -> mqttPort(1883, MQTT);
-            case MQTT_WS -> mqttPort(8083, MQTT_WS);
+            case MQTT -> portFrom(1883, MQTT);
+            case MQTT_WS -> portFrom(8083, MQTT_WS);
             case SCHEMAS -> portBase + SCHEMAS;
+            case HTTP_API -> portFrom(8082, HTTP_API);
         };
         return port > PORT_MAX ? OptionalInt.empty() : OptionalInt.of(port);
     }
 
     /** The nodes of the default cluster count from the standard port. All others stay within their ten ports. */
-    private int mqttPort(int standardPort, int offset) {
+    private int portFrom(int standardPort, int offset) {
         int shift = portBase - DEFAULT_PORT_BASE;
         boolean isDefault = shift >= 0 && shift < MAX_NODES * PORTS_BETWEEN_NODES && shift % PORTS_BETWEEN_NODES == 0;
         return isDefault ? standardPort + shift : portBase + offset;

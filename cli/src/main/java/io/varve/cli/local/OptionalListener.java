@@ -6,7 +6,8 @@ enum OptionalListener {
     KAFKA("kafka", "kafka", "Kafka"),
     MQTT("mqtt", "mqtt", "MQTT"),
     MQTT_WS("mqtt-ws", "mqttWebSocket", "MQTT WebSocket"),
-    SCHEMAS("schema-registry", "schemaRegistry", "schema registry");
+    SCHEMAS("schema-registry", "schemaRegistry", "schema registry"),
+    HTTP_API("http", "httpApi", "HTTP API");
 
     /** The listener's protocol in node.yaml. */
     final String protocol;
@@ -22,6 +23,10 @@ enum OptionalListener {
 
     /** The listener's name in node.yaml. */
     String listenerName() {
-        return this == SCHEMAS ? "schemas" : protocol;
+        return switch (this) {
+            case SCHEMAS -> "schemas";
+            case HTTP_API -> "http-api";
+            default -> protocol;
+        };
     }
 }

@@ -38,7 +38,8 @@ public final class Features {
             TransactionsFeature.SETTINGS,
             MqttKeys.SETTINGS,
             MirrorConfig.SETTINGS,
-            SchemasConfig.SETTINGS);
+            SchemasConfig.SETTINGS,
+            HttpApiKeys.SETTINGS);
 
     final NodeContext node;
     final RepairFeature repair;

@@ -5,6 +5,8 @@ import io.varve.broker.diagnostics.NodeProblems;
 import io.varve.broker.listener.CallObserver;
 import io.varve.broker.listener.ClientListener;
 import io.varve.grpc.GrpcListener;
+import io.varve.http.HttpListener;
+import io.varve.http.Sites;
 import io.varve.kafka.KafkaListener;
 import io.varve.metadata.progress.ProgressView;
 import io.varve.mqtt.MqttListener;
@@ -89,41 +91,7 @@ final class ListenersStep implements NodeStep {
                         certificate.of(listener),
                         limitOf(listener),
                         listener.admission().proxies());
-                listeners.put(
-                        listener,
-                        switch (listener.protocol()) {
-                            case GRPC ->
-                                GrpcListener.start(
-                                        socket,
-                                        services.set().definitions(),
-                                        access.interceptor(listener.policy(), services.set(), observer),
-                                        factory);
-                            case KAFKA ->
-                                KafkaListener.start(
-                                        listener.policy(),
-                                        socket,
-                                        threads.network(),
-                                        config.memory().baseBatchBytes(), // Produce requests may be larger.
-                                        services.broker(),
-                                        observer);
-                            case MQTT, MQTT_WS ->
-                                MqttListener.start(
-                                        listener.policy(),
-                                        socket,
-                                        listener.protocol() == ListenerConfig.Protocol.MQTT_WS,
-                                        threads.network(),
-                                        services.devices());
-                            case SCHEMA_REGISTRY ->
-                                RestListener.start(
-                                        listener.policy(),
-                                        socket,
-                                        config.feature(SchemasConfig.class).hosts(),
-                                        threads.network(),
-                                        access.authentication(),
-                                        services.schemas(),
-                                        threads.calls(),
-                                        observer);
-                        });
+                listeners.put(listener, start(listener, socket, factory));
             } catch (IOException e) {
                 StartFailure failure = Addresses.failure(setting, listener.bind(), e);
                 if (!listener.optional()) {
@@ -137,6 +105,51 @@ final class ListenersStep implements NodeStep {
         started();
         writeOwnerFile();
         warnOfOpenPorts();
+    }
+
+    private ClientListener start(ListenerConfig listener, ListenerSocket socket, ServerFactory factory)
+            throws IOException {
+        return switch (listener.protocol()) {
+            case GRPC ->
+                GrpcListener.start(
+                        socket,
+                        services.set().definitions(),
+                        access.interceptor(listener.policy(), services.set(), observer),
+                        factory);
+            case KAFKA ->
+                KafkaListener.start(
+                        listener.policy(),
+                        socket,
+                        threads.network(),
+                        config.memory().baseBatchBytes(), // Produce requests may be larger.
+                        services.broker(),
+                        observer);
+            case MQTT, MQTT_WS ->
+                MqttListener.start(
+                        listener.policy(),
+                        socket,
+                        listener.protocol() == ListenerConfig.Protocol.MQTT_WS,
+                        threads.network(),
+                        services.devices());
+            case SCHEMA_REGISTRY ->
+                RestListener.start(
+                        listener.policy(),
+                        socket,
+                        config.feature(SchemasConfig.class).hosts(),
+                        threads.network(),
+                        access.authentication(),
+                        services.schemas(),
+                        threads.calls(),
+                        observer);
+            case HTTP ->
+                HttpListener.start(
+                        listener.policy(),
+                        socket,
+                        config.feature(Sites.class),
+                        threads.network(),
+                        services.broker(),
+                        observer);
+        };
     }
 
     private synchronized void started() {

@@ -32,7 +32,8 @@ public record ListenerConfig(
         KAFKA,
         MQTT,
         MQTT_WS,
-        SCHEMA_REGISTRY;
+        SCHEMA_REGISTRY,
+        HTTP;
 
         public String word() {
             return name().toLowerCase(Locale.ROOT).replace('_', '-');

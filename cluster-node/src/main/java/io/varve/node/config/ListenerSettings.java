@@ -234,7 +234,8 @@ final class ListenerSettings {
             }
         }
         values.problem(
-                setting, "must be grpc, kafka, mqtt, mqtt-ws or schema-registry, but is '" + setting.text() + "'");
+                setting,
+                "must be grpc, kafka, mqtt, mqtt-ws, schema-registry or http, but is '" + setting.text() + "'");
         return Protocol.GRPC;
     }
 

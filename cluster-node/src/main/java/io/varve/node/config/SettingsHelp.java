@@ -150,8 +150,8 @@ public final class SettingsHelp {
                             "listeners[].protocol",
                             "grpc",
                             "",
-                            "grpc, kafka, mqtt, mqtt-ws, schema-registry",
-                            "The protocol that clients use on this listener. With mqtt-ws, it is MQTT over WebSocket at the path /mqtt. With schema-registry, it is Confluent's REST API.",
+                            "grpc, kafka, mqtt, mqtt-ws, schema-registry, http",
+                            "The protocol that clients use on this listener. With mqtt-ws, it is MQTT over WebSocket at the path /mqtt. With schema-registry, it is Confluent's REST API. With http, it is Varve's HTTP API for records, keys and queues.",
                             ""),
                     new Entry(
                             "listeners[].bind",
@@ -195,7 +195,7 @@ public final class SettingsHelp {
                             "off",
                             "",
                             "on, off",
-                            "Whether an MQTT, Kafka or schema-registry listener without TLS checks passwords from other machines, which anyone"
+                            "Whether a listener without TLS, other than a gRPC one, checks passwords from other machines, which anyone"
                                     + " on the path can read. Set it for devices without TLS, or behind a load balancer that ends TLS.",
                             ""),
                     new Entry(
@@ -203,7 +203,7 @@ public final class SettingsHelp {
                             "",
                             "",
                             "a list of IP addresses and networks, such as 10.0.0.0/24",
-                            "The load balancers that name their clients to an MQTT, Kafka or schema-registry listener with the PROXY protocol, version 1"
+                            "The load balancers that name their clients to a listener, other than a gRPC one, with the PROXY protocol, version 1"
                                     + " or 2. Each connection from them must begin with a header of at most 2,048 bytes within 5 s,"
                                     + " and a header from any other address is refused. ACLs, limits and logs use the address in"
                                     + " the header, except that a loopback address becomes 0.0.0.0.",

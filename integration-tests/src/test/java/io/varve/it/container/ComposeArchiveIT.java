@@ -62,7 +62,7 @@ class ComposeArchiveIT {
         bash(UNPACK);
         bash("./compose-features add mqtt");
         bash("./compose-features add secure");
-        bash("./compose-features add tiering schemas");
+        bash("./compose-features add tiering schemas http");
         bash("$COMPOSE up -d");
         project().awaitHealthy(ComposeCluster.NODES.toArray(String[]::new));
     }
@@ -85,13 +85,24 @@ class ComposeArchiveIT {
     void shouldRequireTlsAndALoginOnEveryListener() throws IOException {
         assertThat(project().varve("varve-1", "config", "get", "broker", "3").lines())
                 .filteredOn(line -> line.startsWith("listeners."))
-                .hasSize(7)
+                .hasSize(8)
                 .allMatch(line -> line.contains("TLS, with login"));
         assertThatIOException()
                 .isThrownBy(() -> bash("bin/varve topic list --ca secrets/ca.crt -b localhost:$VARVE_PORT_1"))
                 .withMessageContaining("ended with 5");
         assertThat(status("$VARVE_SCHEMAS_PORT_1/subjects")).isEqualTo("401");
+        assertThat(status("$VARVE_HTTP_API_PORT_1/v1/topics/greetings/records")).isEqualTo("401");
         assertThat(status("$VARVE_HTTP_PORT_1/metrics")).isEqualTo("401");
+    }
+
+    @Test
+    void shouldGiveTheOutputOfTheHttpGuide() throws IOException {
+        HttpGuide.follow(
+                "https://localhost:$VARVE_HTTP_API_PORT_2",
+                "$COMPOSE exec -T varve-1 varve",
+                "--cacert secrets/ca.crt -u \"admin:$(cat secrets/admin.password)\"",
+                directory,
+                variables);
     }
 
     @Test

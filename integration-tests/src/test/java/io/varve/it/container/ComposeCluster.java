@@ -34,7 +34,7 @@ final class ComposeCluster implements BeforeAllCallback, AfterAllCallback, AutoC
     private static final int NODES_MAX = 4;
 
     /** How many consecutive ports the nodes publish. */
-    static final int PORTS = 6 * NODES_MAX;
+    static final int PORTS = 7 * NODES_MAX;
 
     private State state = State.NONE;
 
@@ -143,6 +143,10 @@ final class ComposeCluster implements BeforeAllCallback, AfterAllCallback, AutoC
         return port(nodeId) + 3 * NODES_MAX;
     }
 
+    int httpApiPort(int nodeId) {
+        return port(nodeId) + 6 * NODES_MAX;
+    }
+
     int schemasPort(int nodeId) {
         return port(nodeId) + 5 * NODES_MAX;
     }
@@ -161,6 +165,7 @@ final class ComposeCluster implements BeforeAllCallback, AfterAllCallback, AutoC
             environment.put("VARVE_MQTT_PORT_" + (i + 1), String.valueOf(firstPort + 3 * NODES_MAX + i));
             environment.put("VARVE_MQTT_WS_PORT_" + (i + 1), String.valueOf(firstPort + 4 * NODES_MAX + i));
             environment.put("VARVE_SCHEMAS_PORT_" + (i + 1), String.valueOf(firstPort + 5 * NODES_MAX + i));
+            environment.put("VARVE_HTTP_API_PORT_" + (i + 1), String.valueOf(firstPort + 6 * NODES_MAX + i));
         }
         return environment;
     }

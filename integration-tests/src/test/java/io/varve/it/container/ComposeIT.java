@@ -13,9 +13,11 @@ import io.varve.it.RestSchemas;
 import io.varve.it.kafka.KafkaStrings;
 import java.io.IOException;
 import java.net.Socket;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.MethodOrderer;
@@ -26,6 +28,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * What the compose tour of the documentation promises. In order: the last test leaves the cluster with a vote less, for
@@ -141,7 +144,8 @@ class ComposeIT {
 
     @Test
     @Order(5)
-    void shouldTakeInAFourthNodeAndServeMqttAndSchemasWithTheOverrideFiles() throws IOException {
+    void shouldTakeInAFourthNodeAndServeMqttSchemasAndHttpWithTheOverrideFiles(@TempDir Path directory)
+            throws IOException {
         ComposeProject compose = CLUSTER.project();
 
         compose.run(
@@ -149,6 +153,8 @@ class ComposeIT {
                 ComposeProject.SOURCES.resolve("docker-compose.schemas.yml").toString(),
                 "-f",
                 ComposeProject.SOURCES.resolve("docker-compose.mqtt.yml").toString(),
+                "-f",
+                ComposeProject.SOURCES.resolve("docker-compose.http.yml").toString(),
                 "up",
                 "-d",
                 "varve-4");
@@ -182,6 +188,15 @@ class ComposeIT {
         assertThat(compose.varve("varve-1", "schema", "list")).contains("fourth-value");
         assertThat(subjectsForHost("varve-4:8081")).contains("fourth-value");
         assertThat(subjectsForHost("rebound.example:8081")).startsWith("HTTP/1.1 403");
+
+        HttpGuide.follow(
+                "http://localhost:" + CLUSTER.httpApiPort(4),
+                ComposeProject.SOURCES
+                        .resolve("distribution/target/varve/bin/varve")
+                        .toString(),
+                "",
+                directory,
+                Map.of("VARVE_BOOTSTRAP", "localhost:" + CLUSTER.port(1), "VARVE_ARCHIVES", "/nonexistent"));
     }
 
     private static String subjectsForHost(String host) throws IOException {

@@ -94,6 +94,16 @@ class HelmChartIT {
     }
 
     @Test
+    void shouldOpenTheHttpApiOnlyOnRequest() throws IOException {
+        assertThat(render("security.open=true")).doesNotContain("8082");
+        assertThat(render(SECURE + ",httpApi.enabled=true,httpApi.hosts[0]=logs.example.com"))
+                .contains(
+                        ",http-api:http=0.0.0.0:8082\"",
+                        ".svc.cluster.local,logs.example.com\"",
+                        "port: 8082, targetPort: http-api}");
+    }
+
+    @Test
     void shouldOpenTheSchemaRegistrysPortOnlyOnRequest() throws IOException {
         assertThat(render("security.open=true")).doesNotContain("8081");
         assertThat(render(SECURE + ",mqtt.enabled=true,schemaRegistry.enabled=true"))

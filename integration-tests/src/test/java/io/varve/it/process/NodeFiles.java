@@ -72,6 +72,14 @@ public record NodeFiles(
         return "http://" + LOOPBACK + ":" + portOf("schema-registry");
     }
 
+    public NodeFiles withHttpApi() {
+        return withListener("http", Ports.run(1));
+    }
+
+    public String httpApiUrl() {
+        return "http://" + LOOPBACK + ":" + portOf("http");
+    }
+
     public String kafkaBootstrap() {
         return LOOPBACK + ":" + portOf("kafka");
     }

@@ -368,7 +368,7 @@ public final class StreamMember {
         }
     }
 
-    static boolean isTemporary(Error error) {
+    public static boolean isTemporary(Error error) {
         return error.getRetriable()
                 || ErrorReasons.grpcCodeName(error.getReason()).equals("UNAVAILABLE");
     }

@@ -9,21 +9,16 @@ import io.varve.broker.mqtt.MqttSettings;
 import io.varve.broker.mqtt.device.DeviceLimits;
 import io.varve.mqttcoordinator.link.MqttLimits;
 import io.varve.node.config.FeatureSettings;
-import io.varve.node.config.RawSetting;
 import io.varve.node.config.SettingKey;
 import io.varve.node.config.SettingValues;
+import io.varve.node.config.WebOrigins;
 import io.varve.record.Sizes;
 import io.varve.storage.file.DescriptorShares;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.regex.Pattern;
 
 /** Defines and reads the {@code mqtt.*} settings. */
 public final class MqttKeys {
 
-    private static final Pattern ORIGIN =
-            Pattern.compile("[a-z][a-z0-9+.-]*://([a-z0-9._-]+|\\[[0-9a-f:.]+])(:\\d{1,5})?");
     private static final long MIB = 1L << 20;
     private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
     private static final int MAX_COUNT = 100_000_000;
@@ -132,13 +127,8 @@ public final class MqttKeys {
                     + " MQTT 3.1.1 sessions are kept this long. Raise retention.ms of the routed topics with it,"
                     + " because they hold the sessions' messages.");
 
-    private static final SettingKey<String> ORIGINS = new SettingKey<>(
+    private static final SettingKey<String> ORIGINS = WebOrigins.key(
             "mqtt.websocket.origins",
-            String::strip,
-            "",
-            false,
-            "",
-            "a list of SCHEME://HOST[:PORT], or *",
             "The origins of the web pages that may connect to an mqtt-ws listener. Pages on loopback and clients"
                     + " that send no origin are always admitted. Use * only if the listener requires authentication.");
 
@@ -177,7 +167,7 @@ public final class MqttKeys {
                 values.take(ALIASES),
                 Math.toIntExact(values.take(KEEP_ALIVE) / 1000),
                 values.take(SESSION_EXPIRY) / 1000,
-                origins(values));
+                WebOrigins.take(values, ORIGINS));
         var cores = new MqttLimits(
                 values.take(SESSIONS),
                 values.take(SUBSCRIPTIONS),
@@ -188,28 +178,6 @@ public final class MqttKeys {
                 scaled(CORES.appendBytes(), HEAP_BYTES),
                 values.take(SESSION_BYTES));
         return new MqttSettings(values.take(STATE_PARTITIONS), devices, cores);
-    }
-
-    /** Returns the origins as browsers send them: in lower case, without a path or a default port. */
-    private static List<String> origins(SettingValues values) {
-        List<String> origins = new ArrayList<>();
-        for (RawSetting given : values.takeList(ORIGINS.name())) {
-            String origin = given.text()
-                    .strip()
-                    .toLowerCase(Locale.ROOT)
-                    .replaceFirst("/$", "")
-                    .replaceFirst("^(http://.*):80$|^(https://.*):443$", "$1$2");
-            if (origin.equals("*") || ORIGIN.matcher(origin).matches()) {
-                origins.add(origin);
-            } else if (!origin.isEmpty()) {
-                values.problem(
-                        given,
-                        "must be * or SCHEME://HOST[:PORT], as in https://app.example.com, but is '%s' (in %s)"
-                                .formatted(given.text(), given.origin()));
-            }
-        }
-        values.show(ORIGINS.name(), String.join(",", origins));
-        return List.copyOf(origins);
     }
 
     /** The default is at most what the listeners accept together, so that the alert for this limit fires in time. */

@@ -41,7 +41,7 @@ public final class PubSubServices implements BindableService, AutoCloseable {
     private final Set<ConsumeSession> sessions = ConcurrentHashMap.newKeySet();
 
     public PubSubServices(Broker broker) {
-        this.pubSub = new PubSub(broker.data(), broker.groups(), broker.admin().autoCreator());
+        this.pubSub = broker.pubSub();
         this.calls = broker.data().resources().calls();
     }
 
