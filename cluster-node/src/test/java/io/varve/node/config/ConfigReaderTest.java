@@ -134,7 +134,7 @@ public class ConfigReaderTest {
         assertThat(problems(MINIMAL + "listeners: [{protocol: amqp, bind: \"127.0.0.1:1\"}]\n"))
                 .singleElement()
                 .asString()
-                .contains("must be grpc, kafka, mqtt, mqtt-ws or schema-registry, but is 'amqp'");
+                .contains("must be grpc, kafka, mqtt, mqtt-ws, schema-registry or http, but is 'amqp'");
         assertThat(problems(MINIMAL + "listeners: [{protocol: kafka, bind: \"127.0.0.1:1\"}]\n"))
                 .singleElement()
                 .asString()

@@ -82,15 +82,15 @@ class MistakesIT {
     void shouldSayHowAnExistingTopicOrQueueDiffers() throws IOException {
         String create = "topic create " + topic + " --if-not-exists -c ";
         inProcess.ok((create + "retention.ms=1h -p 2").split(" "));
-        assertThat(inProcess.ok((create + "retention.ms=60m -p 2").split(" ")).err())
+        assertThat(inProcess.run((create + "retention.ms=60m -p 2").split(" ")).err())
                 .isEmpty();
-        assertThat(inProcess.ok((create + "retention.ms=2h -p 3").split(" ")).err())
+        assertThat(inProcess.run((create + "retention.ms=2h -p 3").split(" ")).err())
                 .contains("the partition count 2 instead of 3", "retention.ms 3600000 instead of 2h");
 
         String queue = "queue create " + topic + " " + topic + " --if-not-exists --lock ";
         inProcess.ok((queue + "1m").split(" "));
-        assertThat(inProcess.ok((queue + "60s").split(" ")).err()).isEmpty();
-        assertThat(inProcess.ok((queue + "2m").split(" ")).err()).contains("60000 instead of 120000");
+        assertThat(inProcess.run((queue + "60s").split(" ")).err()).isEmpty();
+        assertThat(inProcess.run((queue + "2m").split(" ")).err()).contains("60000 instead of 120000");
     }
 
     @Test
