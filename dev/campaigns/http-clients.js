@@ -59,10 +59,14 @@ async function followInChromium(work, port) {
   };
   await once(http.createServer(serve).listen(port + 1, HOST), "listening");
   const options =
-    "headless disable-gpu disable-quic no-first-run disable-background-networking disable-component-update disable-sync no-proxy-server remote-debugging-port=0".split(" ");
+    "headless disable-gpu disable-quic no-first-run disable-background-networking disable-component-update disable-sync no-proxy-server remote-debugging-port=0".split(
+      " ",
+    );
   options.push(`user-data-dir=${work}/browser`, `host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE ${HOST}`);
   if (process.getuid() === 0) options.push("no-sandbox");
-  const browser = spawn("chromium", [...options.map((option) => `--${option}`), `http://${HOST}:${port + 1}/`], { stdio: "ignore" });
+  const browser = spawn("chromium", [...options.map((option) => `--${option}`), `http://${HOST}:${port + 1}/`], {
+    stdio: "ignore",
+  });
   process.on("exit", () => browser.kill());
   await until("the page's first event", () => isOpen);
   return values;
@@ -96,7 +100,9 @@ async function posts(work, port, count, ...nodes) {
       const response =
         index === 0
           ? api.produceRaw({ topic: "posts", key: value, body: new Blob([value]) }).then((sent) => sent.raw.status)
-          : send(pick(nodes), "POST", `/v1/topics/posts/records?key=${value}`, value).then((sent) => sent.resume().statusCode);
+          : send(pick(nodes), "POST", `/v1/topics/posts/records?key=${value}`, value).then(
+              (sent) => sent.resume().statusCode,
+            );
       const status = await response.catch((error) => error.response?.status ?? "no response");
       statuses[status] = (statuses[status] ?? 0) + 1;
       if (status === 200) acknowledged.push(value);
@@ -115,7 +121,11 @@ async function posts(work, port, count, ...nodes) {
 async function idle(count, port, pid) {
   const usage = () => ({
     residentMiB: fs.readFileSync(`/proc/${pid}/status`, "utf8").match(/VmRSS:\s*(\d+)/)[1] >> 10,
-    ticks: fs.readFileSync(`/proc/${pid}/stat`, "utf8").split(" ").slice(13, 15).reduce((user, system) => +user + +system),
+    ticks: fs
+      .readFileSync(`/proc/${pid}/stat`, "utf8")
+      .split(" ")
+      .slice(13, 15)
+      .reduce((user, system) => +user + +system),
   });
   const before = usage();
   const woken = new Set();
@@ -125,7 +135,7 @@ async function idle(count, port, pid) {
   });
   const jobs = new Set();
   const polls = times(+count, async () => {
-    for (let records = []; records.length === 0; ) {
+    for (let records = []; records.length === 0;) {
       const response = await send(port, "POST", "/v1/queues/workers/receive?topic=jobs&waitMs=30000&lockMs=600000");
       const body = await text(response);
       assert.equal(response.statusCode, 200, body);
