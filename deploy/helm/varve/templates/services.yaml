@@ -15,7 +15,7 @@ spec:
     # The target port is named, so that a pod receives no requests until it has the listener.
     - {name: schemas, port: 8081, targetPort: schemas}
     {{- end }}
-    {{- if .Values.httpApi.enabled }}
+    {{- if (.Values.httpApi).enabled }}
     - {name: http-api, port: 8082, targetPort: http-api}
     {{- end }}
 ---

@@ -136,10 +136,10 @@ spec:
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}
             - {name: VARVE_NODE_CLUSTER_ID, value: {{ include "varve.clusterId" . | quote }}}
             - {name: VARVE_NODE_QUORUM_VOTERS, value: {{ include "varve.voters" . | quote }}}
-            - {name: VARVE_NODE_LISTENERS, value: "public=0.0.0.0:7171@{{ $host }}:7171,kafka:kafka=0.0.0.0:9092@{{ $host }}:9092{{ include "varve.mqttListeners" . }}{{ if $schemas }},schemas:schema-registry=0.0.0.0:8081{{ end }}{{ if .Values.httpApi.enabled }},http-api:http=0.0.0.0:8082{{ end }}"}
-            {{- if .Values.httpApi.enabled }}
+            - {name: VARVE_NODE_LISTENERS, value: "public=0.0.0.0:7171@{{ $host }}:7171,kafka:kafka=0.0.0.0:9092@{{ $host }}:9092{{ include "varve.mqttListeners" . }}{{ if $schemas }},schemas:schema-registry=0.0.0.0:8081{{ end }}{{ if (.Values.httpApi).enabled }},http-api:http=0.0.0.0:8082{{ end }}"}
+            {{- if (.Values.httpApi).enabled }}
             {{- $service := printf "%s.%s" .Release.Name .Release.Namespace }}
-            - {name: VARVE_NODE_HTTP_API_HOSTS, value: {{ concat (list $service (printf "%s.svc" $service) (printf "%s.svc.%s" $service .Values.clusterDomain)) .Values.httpApi.hosts | join "," | quote }}}
+            - {name: VARVE_NODE_HTTP_API_HOSTS, value: {{ concat (list $service (printf "%s.svc" $service) (printf "%s.svc.%s" $service .Values.clusterDomain)) (.Values.httpApi.hosts | default list) | join "," | quote }}}
             - {name: VARVE_NODE_HTTP_API_ORIGINS, value: {{ join "," .Values.httpApi.origins | quote }}}
             {{- end }}
             - {name: VARVE_NODE_PEER_BIND, value: "0.0.0.0:7172"}
@@ -194,7 +194,7 @@ spec:
             {{- if $schemas }}
             - {name: schemas, containerPort: 8081}
             {{- end }}
-            {{- if .Values.httpApi.enabled }}
+            {{- if (.Values.httpApi).enabled }}
             - {name: http-api, containerPort: 8082}
             {{- end }}
           # The liveness check passes while a node recovers its logs or waits for other nodes, however long that takes.

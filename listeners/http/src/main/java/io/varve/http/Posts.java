@@ -16,18 +16,23 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** {@code POST /v1/topics/T/records}. <i>Thread-safe.</i> */
 record Posts(PubSub pubSub) {
     /** Unknown parameters are ignored, because some senders of webhooks add their own. */
     CompletableFuture<HttpReply> records(Request request) {
+        if (request.call.header("If-Match") != null || request.call.header("If-None-Match") != null) {
+            throw Problems.invalid("a POST cannot have a condition", "use PUT /v1/topics/TOPIC/keys/KEY");
+        }
         return pubSub.post(request.caller, request.segment(2))
                 .thenCompose(post -> {
                     if (request.contentType().matches("application/(x-)?(ndjson|jsonl)")) {
                         addLines(post, request);
                     } else {
-                        post.add(single(request), null);
+                        int partition = request.number("partition", -1, 0, Integer.MAX_VALUE);
+                        post.add(single(request), partition < 0 ? null : partition);
                     }
                     return post.send();
                 })
@@ -50,9 +55,11 @@ record Posts(PubSub pubSub) {
     }
 
     private static void addLines(Post post, Request request) {
-        if (!request.all("key").isEmpty() || !request.all("header").isEmpty()) {
+        if (Stream.of("key", "header", "partition")
+                .anyMatch(name -> !request.all(name).isEmpty())) {
             throw Problems.invalid(
-                    "the parameters key and header apply only to a single record", "put them into each line");
+                    "the parameters key, header and partition apply only to a single record",
+                    "put them into each line");
         }
         try {
             var lines = new JsonRecordReader(new ByteArrayInputStream(request.takeBody()), post.recordBytesMax());

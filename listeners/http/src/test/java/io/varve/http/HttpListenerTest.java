@@ -163,6 +163,15 @@ class HttpListenerTest {
     }
 
     @Test
+    void shouldIgnoreNeitherThePartitionNorTheConditionOfAPost() {
+        assertThat(api.send("POST", RECORDS + "?key=k&partition=0", "a").text()).contains("\"partition\":0");
+        assertThat(api.send("POST", RECORDS + "?key=k&partition=1", "b").text()).contains("\"partition\":1");
+        assertThat(api.send("POST", RECORDS + "?key=k", "c", "If-None-Match", "*")
+                        .status())
+                .isEqualTo(400);
+    }
+
+    @Test
     void shouldUseOneProducerForConsecutiveRequestsAndEveryPartition() {
         for (int i = 0; i < 20; i++) {
             api.send("POST", RECORDS, "same");
