@@ -10,10 +10,10 @@ final class CellGuards {
 
     private static final Pattern NEGATIVE_NUMBER = Pattern.compile("-\\d+(?:[.,]\\d+)?");
 
-    /** A spreadsheet would drop the leading zeros, show the digits as a power of ten, or take the letter for an exponent. */
-    private static final Pattern ALTERED_DIGITS = Pattern.compile("(?=.{1,250}$)(?:0\\d+|-?\\d{12,}|\\d+[eE]\\d+)");
+    /** A spreadsheet would drop the leading zeros, show the digits as a power of ten, take the letter for an exponent, or see a date. */
+    private static final Pattern ALTERED_DIGITS = Pattern.compile("(?=.{1,250}$)(?:0\\d+|-?\\d{12,}|\\d+[-/eE]\\d+)");
 
-    private static final Pattern GUARDED_DIGITS = Pattern.compile("=\"([-\\d.,eE+]+)\"");
+    private static final Pattern GUARDED_DIGITS = Pattern.compile("=\"([-/\\deE]+)\"");
 
     /** A spreadsheet keeps 15 digits of a number. */
     private static final int EXACT_DIGITS = 15;
