@@ -41,6 +41,8 @@ final class Router implements HttpHandler {
     /** It covers a long poll with its last answers, and the search for an old key. */
     private static final Duration TIMEOUT = Duration.ofSeconds(100);
 
+    private static final int UNUSED_BODY_BYTES = 1 << 10;
+
     /**
      * @param path its segments, with a name in braces for any text
      * @param name in the metrics and the audit log
@@ -96,9 +98,14 @@ final class Router implements HttpHandler {
         }
     }
 
+    /** A request that waits or streams would keep a body that it does not need, and that no budget counts any more. */
     @Override
     public int maxBodyBytes(HttpCall call) {
-        return broker.data().limits().maxBatchBytes();
+        List<String> path = call.segments();
+        boolean usesBody = call.method().equals("PUT")
+                || (call.method().equals("POST")
+                        && !(path.size() == 4 && path.getLast().equals("receive")));
+        return usesBody ? broker.data().limits().maxBatchBytes() : UNUSED_BODY_BYTES;
     }
 
     @Override
@@ -178,7 +185,9 @@ final class Router implements HttpHandler {
                             Runnable uncount = caller.openCall();
                             call.whenEnded(_ -> uncount.run());
                             if (body == null) {
-                                throw Request.tooLarge("the body", maxBodyBytes(call));
+                                throw maxBodyBytes(call) == UNUSED_BODY_BYTES
+                                        ? Problems.invalid("this request takes no body", "omit it")
+                                        : Request.tooLarge("the body", maxBodyBytes(call));
                             }
                             return caller.metered(route.handler)
                                     .apply(new Request(route.name, call, caller, body, broker.data(), observer));

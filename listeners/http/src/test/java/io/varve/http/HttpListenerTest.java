@@ -198,6 +198,7 @@ class HttpListenerTest {
         assertThat(api.send("POST", RECORDS, bomb.toByteArray(), "Content-Encoding", "gzip")
                         .outcome())
                 .isEqualTo("413 MESSAGE_TOO_LARGE");
+        assertThat(api.send("GET", RECORDS, new byte[20_000]).text()).contains("takes no body");
         assertThat(api.send("POST", RECORDS, "plain", "Content-Encoding", "gzip")
                         .outcome())
                 .isEqualTo("400 INVALID_REQUEST");
