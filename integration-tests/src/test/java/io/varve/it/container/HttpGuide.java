@@ -29,7 +29,7 @@ final class HttpGuide {
                 .flatMap(block -> block.group(1).lines())
                 .toList();
         String script =
-                "cd \"$0\"; varve() { %s \"$@\" < /dev/null; }; curl() { command curl -s --noproxy '*' %s \"$@\"; }\n"
+                "cd \"$0\"; varve() { %s \"$@\" < /dev/null 2>> notes; }; curl() { command curl -s --noproxy '*' %s \"$@\"; }\n"
                                 .formatted(varve, curlOptions)
                         + lines.stream()
                                 .filter(line -> line.startsWith("$ "))
