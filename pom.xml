@@ -101,7 +101,7 @@
     <awaitility.version>4.4.1</awaitility.version>
     <java-diff-utils.version>4.18</java-diff-utils.version>
     <archunit.version>1.5.1</archunit.version>
-    <kafka.version>4.3.2</kafka.version>
+    <kafka.version>4.4.0</kafka.version>
     <opentelemetry-instrumentation.version>2.34.0-alpha</opentelemetry-instrumentation.version>
     <!-- That instrumentation does not work with a later API. -->
     <opentelemetry-instrumented.version>1.68.0</opentelemetry-instrumented.version>
@@ -552,7 +552,11 @@
             <artifactId>*</artifactId>
           </exclusion>
           <exclusion>
-            <groupId>com.fasterxml.jackson.datatype</groupId>
+            <groupId>org.junit.jupiter</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>org.mockito</groupId>
             <artifactId>*</artifactId>
           </exclusion>
         </exclusions>
@@ -596,7 +600,11 @@
             <artifactId>*</artifactId>
           </exclusion>
           <exclusion>
-            <groupId>com.fasterxml.jackson.datatype</groupId>
+            <groupId>org.junit.jupiter</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>org.mockito</groupId>
             <artifactId>*</artifactId>
           </exclusion>
         </exclusions>
@@ -635,7 +643,11 @@
             <artifactId>*</artifactId>
           </exclusion>
           <exclusion>
-            <groupId>com.fasterxml.jackson.datatype</groupId>
+            <groupId>org.junit.jupiter</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>org.mockito</groupId>
             <artifactId>*</artifactId>
           </exclusion>
         </exclusions>

@@ -17,6 +17,7 @@ import io.varve.record.CoordinatorPosition;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
@@ -309,18 +310,31 @@ class TransactionalOffsetsTest extends OffsetsFixture {
         assertThat(committed()).isEqualTo(10);
     }
 
+    @Test
+    void shouldRefuseAnOffsetForTheIdOfADeletedTopicEvenIfItsNameIsInUse() {
+        assertThat(kafkaCommit("", -1, KafkaTransactionalOffsets.WITH_IDS)).isEqualTo(Errors.UNKNOWN_TOPIC_ID);
+
+        end(PRODUCER, 1, true);
+        assertThat(committed()).isEqualTo(-1);
+    }
+
     private Errors kafkaCommit(String member, int epoch) {
+        return kafkaCommit(member, epoch, (short) 5);
+    }
+
+    private Errors kafkaCommit(String member, int epoch, short version) {
         var request = new TxnOffsetCommitRequestData()
                 .setGroupId(GROUP)
                 .setProducerId(PRODUCER)
                 .setMemberId(member)
-                .setGenerationId(epoch)
+                .setGenerationIdOrMemberEpoch(epoch)
                 .setTopics(List.of(new TxnOffsetCommitRequestTopic()
                         .setName("orders")
+                        .setTopicId(new Uuid(7, 7))
                         .setPartitions(List.of(new TxnOffsetCommitRequestPartition().setCommittedOffset(10)))));
         var producer = new TransactionalProducer(
                 PRODUCER, (short) 0, () -> CompletableFuture.completedFuture(new CoordinatorPosition(1, 5)));
-        var caller = new KafkaCaller(GroupClient.NODE, ApiKeys.TXN_OFFSET_COMMIT, (short) 5);
+        var caller = new KafkaCaller(GroupClient.NODE, ApiKeys.TXN_OFFSET_COMMIT, version);
         var response = settled(
                         groups.writeInTransaction(GROUP, producer, KafkaTransactionalOffsets.commit(caller, request)))
                 .join();

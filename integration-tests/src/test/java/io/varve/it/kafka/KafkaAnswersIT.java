@@ -156,9 +156,10 @@ class KafkaAnswersIT {
         var told = (DescribeProducersResponseData) ask(
                         0,
                         new DescribeProducersRequestData()
-                                .setTopics(List.of(new DescribeProducersRequestData.TopicRequest()
-                                        .setName(TOPIC)
-                                        .setPartitionIndexes(List.of(0)))))
+                                .setTopics(new DescribeProducersRequestData.TopicRequestCollection(
+                                        List.of(new DescribeProducersRequestData.TopicRequest()
+                                                .setName(TOPIC)
+                                                .setPartitionIndexes(List.of(0))))))
                 .data();
         assertThat(told.topics().get(0).partitions().get(0).activeProducers())
                 .singleElement()

@@ -49,6 +49,7 @@ import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
 import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderPartition;
@@ -121,6 +122,30 @@ class KafkaVersionsIT {
                         .setClientSoftwareName("varve")
                         .setClientSoftwareVersion("1"),
                 Errors.NONE);
+    }
+
+    @Test
+    void shouldSendAwayAClientThatExpectsAnotherNodeOrCluster() throws IOException {
+        try (TestConnection talk = new TestConnection(PORT)) {
+            String cluster = ((MetadataResponseData)
+                            talk.ask((short) 12, new MetadataRequestData()).data())
+                    .clusterId();
+
+            assertThat(greet(talk, cluster, 1)).isEqualTo(Errors.NONE);
+            assertThat(greet(talk, cluster, 2)).isEqualTo(Errors.REBOOTSTRAP_REQUIRED);
+            assertThat(greet(talk, MISSING_ID.toString(), 1)).isEqualTo(Errors.REBOOTSTRAP_REQUIRED);
+            assertThat(greet(talk, cluster, -1)).isEqualTo(Errors.INVALID_REQUEST);
+        }
+    }
+
+    private static Errors greet(TestConnection talk, String cluster, int node) throws IOException {
+        var request = new ApiVersionsRequestData()
+                .setClientSoftwareName("varve")
+                .setClientSoftwareVersion("1")
+                .setClusterId(cluster)
+                .setNodeId(node);
+        return Errors.forCode(
+                ((ApiVersionsResponseData) talk.ask((short) 5, request).data()).errorCode());
     }
 
     @Test

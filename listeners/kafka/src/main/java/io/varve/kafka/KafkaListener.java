@@ -135,8 +135,12 @@ public final class KafkaListener implements ClientListener {
         return apis.serve(
                         ApiKeys.API_VERSIONS,
                         0,
-                        4,
-                        new ApiVersions(apis, () -> broker.image().get().featureLevel()))
+                        5,
+                        new ApiVersions(
+                                apis,
+                                broker.node().clusterId(),
+                                broker.node().id(),
+                                () -> broker.image().get().featureLevel()))
                 .serve(ApiKeys.METADATA, 0, 13, new Metadata(broker))
                 // Versions 0 to 2 are refused, but advertised: one client would otherwise disable compression.
                 .serve(ApiKeys.PRODUCE, 0, 13, new Produce(broker.data().producerIds(), hints))
@@ -168,11 +172,11 @@ public final class KafkaListener implements ClientListener {
                 .serve(ApiKeys.OFFSET_COMMIT, 2, 10, new OffsetCommit(broker))
                 .serve(ApiKeys.OFFSET_FETCH, 1, 10, new OffsetFetch(broker))
                 .serve(ApiKeys.OFFSET_DELETE, 0, 0, new OffsetDelete(broker))
-                .serve(ApiKeys.TXN_OFFSET_COMMIT, 0, 5, new TxnOffsetCommit(broker))
+                .serve(ApiKeys.TXN_OFFSET_COMMIT, 0, 6, new TxnOffsetCommit(broker))
                 .serve(ApiKeys.LIST_GROUPS, 0, 5, new ListGroups(broker))
                 .serve(ApiKeys.DESCRIBE_GROUPS, 0, 6, new DescribeGroups(broker))
                 .serve(ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1, new ConsumerGroupDescribe(broker))
-                .serve(ApiKeys.DELETE_GROUPS, 0, 2, new DeleteGroups(broker));
+                .serve(ApiKeys.DELETE_GROUPS, 0, 3, new DeleteGroups(broker));
     }
 
     private static void transactions(Apis apis, Broker broker) {

@@ -66,6 +66,8 @@ class CutOffNodeTest extends DataListenerFixture {
         Map<String, Object> config = Map.of(
                 "enable.idempotence",
                 false,
+                "metadata.cluster.check.enable", // The successor plays node 2, but has the id 1.
+                false,
                 "linger.ms",
                 0,
                 "delivery.timeout.ms",

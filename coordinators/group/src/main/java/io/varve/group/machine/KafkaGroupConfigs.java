@@ -15,14 +15,12 @@ import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
 final class KafkaGroupConfigs extends GroupConfigManager {
     private static final int CACHED_MAX = 1000;
 
-    private final GroupCoordinatorConfig node;
     private final Supplier<QueueConfigs> configs;
     /** Every heartbeat asks, and Kafka's class is expensive to create. */
     private final Map<QueueConfigs.Timing, GroupConfig> cached = new HashMap<>();
 
     KafkaGroupConfigs(GroupCoordinatorConfig node, ShareGroupConfig shares, Supplier<QueueConfigs> configs) {
-        super(Map.of(), node, shares);
-        this.node = node;
+        super(node, shares);
         this.configs = configs;
     }
 
@@ -31,16 +29,13 @@ final class KafkaGroupConfigs extends GroupConfigManager {
         if (cached.size() > CACHED_MAX) {
             cached.clear();
         }
-        return configs.get().timing(group).map(timing -> cached.computeIfAbsent(timing, this::config));
+        return configs.get().timing(group).map(timing -> cached.computeIfAbsent(timing, KafkaGroupConfigs::config));
     }
 
-    private GroupConfig config(QueueConfigs.Timing timing) {
+    private static GroupConfig config(QueueConfigs.Timing timing) {
         return new GroupConfig(Map.of(
                 GroupConfig.SHARE_SESSION_TIMEOUT_MS_CONFIG, timing.sessionMillis(),
                 GroupConfig.SHARE_HEARTBEAT_INTERVAL_MS_CONFIG, timing.heartbeatMillis(),
-                GroupConfig.SHARE_ASSIGNMENT_INTERVAL_MS_CONFIG, timing.assignmentIntervalMillis(),
-                // A consumer group that got configs while it was being created keeps the node's settings.
-                GroupConfig.CONSUMER_SESSION_TIMEOUT_MS_CONFIG, node.consumerGroupSessionTimeoutMs(),
-                GroupConfig.CONSUMER_HEARTBEAT_INTERVAL_MS_CONFIG, node.consumerGroupHeartbeatIntervalMs()));
+                GroupConfig.SHARE_ASSIGNMENT_INTERVAL_MS_CONFIG, timing.assignmentIntervalMillis()));
     }
 }

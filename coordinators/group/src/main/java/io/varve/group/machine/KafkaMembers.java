@@ -36,7 +36,7 @@ public final class KafkaMembers {
                         throw Errors.INCONSISTENT_GROUP_PROTOCOL.exception(); // The response has no room for a message.
                     }
                     long bytes = groups.admission().requireMember(request);
-                    var result = groups.shard().classicGroupJoin(caller, request, answer);
+                    var result = groups.shard().classicGroupJoin(caller, request, answer, true);
                     groups.admission().joined(request.groupId(), bytes);
                     return result;
                 },
@@ -54,7 +54,7 @@ public final class KafkaMembers {
 
     private static Step<Done> waiting(
             KafkaGroups groups,
-            Supplier<CoordinatorResult<Void, CoordinatorRecord>> operation,
+            Supplier<CoordinatorResult<?, CoordinatorRecord>> operation,
             Function<Errors, Boolean> refuse) {
         try {
             return groups.step(operation.get(), Done.DONE);

@@ -123,7 +123,7 @@ public final class KafkaOffsets {
         return result;
     }
 
-    private static TopicsView.@Nullable Topic find(TopicsView topics, String name, Uuid id, boolean byId) {
+    static TopicsView.@Nullable Topic find(TopicsView topics, String name, Uuid id, boolean byId) {
         return byId ? topics.topic(KafkaTopics.id(id)) : topics.topic(name);
     }
 

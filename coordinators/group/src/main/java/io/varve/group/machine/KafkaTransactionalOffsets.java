@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.errors.ApiException;
@@ -27,13 +26,13 @@ import org.apache.kafka.common.message.TxnOffsetCommitResponseData.TxnOffsetComm
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.TxnOffsetCommitRequest;
-import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.group.GroupCoordinatorRecordHelpers;
-import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
-import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
 
 /** Commits offsets in a transaction, in the classes of Kafka's protocol (T22). Stateless. */
 public final class KafkaTransactionalOffsets {
+    /** From this version on, a request names its topics by id. */
+    public static final short WITH_IDS = 6;
+
     private static final String TRANSACTIONS_TOPIC = "__transactions";
 
     /** It comes with epoch -1, which no member has. */
@@ -76,7 +75,7 @@ public final class KafkaTransactionalOffsets {
                 try {
                     return store(
                             groups,
-                            new KafkaCaller(caller, ApiKeys.TXN_OFFSET_COMMIT),
+                            new KafkaCaller(caller, ApiKeys.TXN_OFFSET_COMMIT, (short) (WITH_IDS - 1)),
                             toKafka(request, groups.topics()));
                 } catch (IllegalGenerationException e) {
                     throw groups.epochOf(request.getGroup(), request.getMemberId()) < 0
@@ -104,7 +103,7 @@ public final class KafkaTransactionalOffsets {
         TxnOffsetCommitRequestData converted = new TxnOffsetCommitRequestData()
                 .setGroupId(plain.groupId())
                 .setMemberId(isMember ? request.getMemberId() : NO_MEMBER)
-                .setGenerationId(isMember ? Math.max(0, request.getMemberEpoch()) : -1)
+                .setGenerationIdOrMemberEpoch(isMember ? Math.max(0, request.getMemberEpoch()) : -1)
                 .setProducerId(request.getProducerId())
                 .setProducerEpoch((short) request.getProducerEpoch());
         plain.topics()
@@ -126,23 +125,27 @@ public final class KafkaTransactionalOffsets {
             KafkaGroups groups, KafkaCaller caller, TxnOffsetCommitRequestData request) {
         TxnOffsetCommitRequestData storable = request.duplicate().setTopics(new ArrayList<>());
         List<TxnOffsetCommitResponseTopic> unknown = new ArrayList<>();
+        boolean withIds = caller.version() >= WITH_IDS;
         for (TxnOffsetCommitRequestTopic topic : request.topics()) {
-            TopicsView.Topic known = groups.topics().topic(topic.name());
+            TopicsView.Topic known = KafkaOffsets.find(groups.topics(), topic.name(), topic.topicId(), withIds);
+            if (known == null) {
+                Errors error = withIds ? Errors.UNKNOWN_TOPIC_ID : Errors.UNKNOWN_TOPIC_OR_PARTITION;
+                unknown.add(refused(topic, topic.partitions(), error));
+                continue;
+            }
+            // The id is stored, or the offset would outlive its topic and apply to a new topic of that name.
+            var found = new TxnOffsetCommitRequestTopic().setName(known.name()).setTopicId(KafkaTopics.id(known.id()));
             List<TxnOffsetCommitRequestPartition> existing = new ArrayList<>();
             List<TxnOffsetCommitRequestPartition> missing = new ArrayList<>();
             for (TxnOffsetCommitRequestPartition one : topic.partitions()) {
-                boolean exists =
-                        known != null && one.partitionIndex() >= 0 && one.partitionIndex() < known.partitions();
+                boolean exists = one.partitionIndex() >= 0 && one.partitionIndex() < known.partitions();
                 (exists ? existing : missing).add(one);
             }
             if (!existing.isEmpty()) {
-                storable.topics()
-                        .add(new TxnOffsetCommitRequestTopic()
-                                .setName(topic.name())
-                                .setPartitions(existing));
+                storable.topics().add(found.setPartitions(existing));
             }
             if (!missing.isEmpty()) {
-                unknown.add(refused(topic.name(), missing, Errors.UNKNOWN_TOPIC_OR_PARTITION));
+                unknown.add(refused(found, missing, Errors.UNKNOWN_TOPIC_OR_PARTITION));
             }
         }
         dropUnadmitted(groups.admission(), storable).forEach(topic -> add(unknown, topic));
@@ -154,8 +157,7 @@ public final class KafkaTransactionalOffsets {
         unknown.forEach(topic -> add(result.response().topics(), topic));
         return Step.of(
                 result.records().stream()
-                        .map(record -> new KafkaEntry(
-                                withTopicId(record, groups.topics()), request.producerId(), request.producerEpoch()))
+                        .map(record -> new KafkaEntry(record, request.producerId(), request.producerEpoch()))
                         .toList(),
                 result.response());
     }
@@ -179,23 +181,17 @@ public final class KafkaTransactionalOffsets {
                     .collect(Collectors.partitioningBy(
                             one -> admission.growth(group, topic.name(), one.partitionIndex(), null) > 0));
             topic.setPartitions(byNew.getOrDefault(false, List.of()));
-            refused.add(refused(topic.name(), byNew.getOrDefault(true, List.of()), Errors.POLICY_VIOLATION));
+            refused.add(refused(topic, byNew.getOrDefault(true, List.of()), Errors.POLICY_VIOLATION));
         }
         request.topics().removeIf(topic -> topic.partitions().isEmpty());
         return refused;
     }
 
-    /** Kafka stores no topic id with a transactional offset. Without one, the offset would outlive its topic and apply to a new topic of that name. */
-    private static CoordinatorRecord withTopicId(CoordinatorRecord record, TopicsView topics) {
-        TopicsView.Topic topic = Objects.requireNonNull(topics.topic(((OffsetCommitKey) record.key()).topic()));
-        ((OffsetCommitValue) record.value().message()).setTopicId(KafkaTopics.id(topic.id()));
-        return record;
-    }
-
     /** A topic is answered once, also if only some of its partitions are refused. */
     private static void add(List<TxnOffsetCommitResponseTopic> answers, TxnOffsetCommitResponseTopic refused) {
         answers.stream()
-                .filter(answer -> answer.name().equals(refused.name()))
+                .filter(answer ->
+                        answer.name().equals(refused.name()) && answer.topicId().equals(refused.topicId()))
                 .findFirst()
                 .ifPresentOrElse(
                         answer -> answer.partitions().addAll(refused.partitions()), () -> answers.add(refused));
@@ -203,8 +199,9 @@ public final class KafkaTransactionalOffsets {
 
     /** Returns the answer for partitions whose offsets are not committed. */
     public static TxnOffsetCommitResponseTopic refused(
-            String topic, List<TxnOffsetCommitRequestPartition> partitions, Errors error) {
-        TxnOffsetCommitResponseTopic answer = new TxnOffsetCommitResponseTopic().setName(topic);
+            TxnOffsetCommitRequestTopic topic, List<TxnOffsetCommitRequestPartition> partitions, Errors error) {
+        TxnOffsetCommitResponseTopic answer =
+                new TxnOffsetCommitResponseTopic().setName(topic.name()).setTopicId(topic.topicId());
         partitions.forEach(one -> answer.partitions()
                 .add(new TxnOffsetCommitResponsePartition()
                         .setPartitionIndex(one.partitionIndex())

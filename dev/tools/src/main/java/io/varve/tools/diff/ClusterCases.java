@@ -139,9 +139,9 @@ final class ClusterCases extends Cases {
                 of,
                 0,
                 new DescribeProducersRequestData()
-                        .setTopics(List.of(new DescribeProducersRequestData.TopicRequest()
+                        .setTopics(new DescribeProducersRequestData.TopicRequestCollection(List.of(new DescribeProducersRequestData.TopicRequest()
                                 .setName(of)
-                                .setPartitionIndexes(List.of(partition)))))
+                                .setPartitionIndexes(List.of(partition))))))
                 .replaceAll("imestamp=\\d{13}", "imestamp=T");
     }
 

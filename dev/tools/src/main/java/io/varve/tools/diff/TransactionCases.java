@@ -185,9 +185,9 @@ final class TransactionCases extends Cases {
         producer.commitOffset(group, topic, 1);
         say(prefix + "offset of an unknown topic", () -> producer.commitOffset(group, RUN + "none", 1));
         say(prefix + "offset of an unknown member", () ->
-                producer.commitOffset(version, group, topic, 2, request -> request.setMemberId("stranger").setGenerationId(1)));
+                producer.commitOffset(version, group, topic, 2, request -> request.setMemberId("stranger").setGenerationIdOrMemberEpoch(1)));
         say(prefix + "offset of an unknown generation", () ->
-                producer.commitOffset(version, group, topic, 2, request -> request.setGenerationId(1)));
+                producer.commitOffset(version, group, topic, 2, request -> request.setGenerationIdOrMemberEpoch(1)));
         say(prefix + "offset with too much metadata", () -> producer.commitOffset(version, group, topic, 2, request ->
                 request.topics().get(0).partitions().get(0).setCommittedMetadata("m".repeat(5000))));
         say(prefix + "offset for an unknown id", () -> initialized(isV2).copy(RUN + "unknown-offset").commitOffset(group, topic, 2));

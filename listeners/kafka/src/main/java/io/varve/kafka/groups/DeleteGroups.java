@@ -2,6 +2,7 @@
 package io.varve.kafka.groups;
 
 import io.varve.broker.Broker;
+import io.varve.broker.error.Futures;
 import io.varve.group.machine.KafkaOffsets;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
@@ -17,11 +18,15 @@ public record DeleteGroups(Broker broker) implements Handler<DeleteGroupsRequest
 
     @Override
     public void handle(Call call, DeleteGroupsRequestData request) {
-        call.answer(GroupRequests.each(
-                        request.groupsNames().stream().distinct().toList(),
-                        group -> delete(call, group),
-                        (group, error) ->
-                                new DeletableGroupResult().setGroupId(group).setErrorCode(error.code()))
+        call.answer(Futures.all(request.groupsNames().stream()
+                        .distinct()
+                        .map(group -> CompletableFuture.completedFuture(group)
+                                .thenCompose(_ -> delete(call, group))
+                                .exceptionally(failure -> new DeletableGroupResult()
+                                        .setGroupId(group)
+                                        .setErrorCode(Codes.error(failure).code())
+                                        .setErrorMessage(Codes.describe(failure))))
+                        .toList())
                 .thenApply(results -> {
                     DeleteGroupsResponseData answer = new DeleteGroupsResponseData();
                     answer.results().addAll(results);
@@ -44,6 +49,7 @@ public record DeleteGroups(Broker broker) implements Handler<DeleteGroupsRequest
                 .deleteQueues(call.caller(), request)
                 .thenApply(response -> new DeletableGroupResult()
                         .setGroupId(queue)
-                        .setErrorCode(Codes.code(response.getResults(0).getError())));
+                        .setErrorCode(Codes.code(response.getResults(0).getError()))
+                        .setErrorMessage(Codes.message(response.getResults(0).getError())));
     }
 }

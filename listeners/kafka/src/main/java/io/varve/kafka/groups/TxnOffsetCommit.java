@@ -10,6 +10,7 @@ import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.Handler;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
@@ -41,11 +42,15 @@ public record TxnOffsetCommit(Broker broker) implements Handler<TxnOffsetCommitR
         List<TxnOffsetCommitRequestTopic> allowed = new ArrayList<>();
         List<TxnOffsetCommitResponseTopic> denied = new ArrayList<>();
         for (TxnOffsetCommitRequestTopic topic : request.topics()) {
-            if (broker.groups().mayChangeOffsets(call.caller(), topic.name())) {
+            Optional<String> name = GroupRequests.topicName(
+                    broker, version >= KafkaTransactionalOffsets.WITH_IDS, topic.name(), topic.topicId());
+            if (name.isEmpty()) {
+                denied.add(KafkaTransactionalOffsets.refused(topic, topic.partitions(), Errors.UNKNOWN_TOPIC_ID));
+            } else if (broker.groups().mayChangeOffsets(call.caller(), name.get())) {
                 allowed.add(topic);
             } else {
                 denied.add(KafkaTransactionalOffsets.refused(
-                        topic.name(), topic.partitions(), Errors.TOPIC_AUTHORIZATION_FAILED));
+                        topic, topic.partitions(), Errors.TOPIC_AUTHORIZATION_FAILED));
             }
         }
         if (allowed.isEmpty()) {

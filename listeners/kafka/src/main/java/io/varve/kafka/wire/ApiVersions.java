@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.wire;
 
+import java.util.UUID;
 import java.util.function.IntSupplier;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
@@ -12,7 +13,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
 
 /** Tells a client which requests this node serves, and which versions of transactions and share groups the cluster uses. */
-public record ApiVersions(Apis apis, IntSupplier featureLevel) implements Handler<ApiVersionsRequestData> {
+public record ApiVersions(Apis apis, UUID clusterId, int nodeId, IntSupplier featureLevel)
+        implements Handler<ApiVersionsRequestData> {
     private static final String TRANSACTION_VERSION = "transaction.version";
     private static final String SHARE_VERSION = "share.version";
     private static final short V1 = 1;
@@ -33,10 +35,20 @@ public record ApiVersions(Apis apis, IntSupplier featureLevel) implements Handle
 
     @Override
     public void handle(Call call, ApiVersionsRequestData request) {
+        if ((request.clusterId() == null) != (request.nodeId() == -1)) {
+            throw Errors.INVALID_REQUEST.exception("a client must name both the cluster and the node, or neither");
+        }
         if (!new ApiVersionsRequest(request, call.version()).isValid()) {
             throw Errors.INVALID_REQUEST.exception(
                     "client software \"%s\", version \"%s\": only letters, digits, - and . are allowed"
                             .formatted(request.clientSoftwareName(), request.clientSoftwareVersion()));
+        }
+        if (request.clusterId() != null
+                && !(request.clusterId().equals(Ids.kafka(clusterId).toString()) && request.nodeId() == nodeId)) {
+            // The address now belongs to another node or cluster, so the client must forget its metadata (KIP-1242).
+            throw Errors.REBOOTSTRAP_REQUIRED.exception(
+                    "the client expects node %d of cluster %s, but this is node %d of cluster %s"
+                            .formatted(request.nodeId(), request.clusterId(), nodeId, Ids.kafka(clusterId)));
         }
         call.connection().setNamedSoftware(!request.clientSoftwareName().isEmpty());
         ApiVersionsResponseData response = answer(apis);

@@ -111,9 +111,11 @@ class OffsetRequestsTest {
         var topic =
                 new DescribeProducersRequestData.TopicRequest().setName(NAME).setPartitionIndexes(List.of(0));
 
-        var response = (DescribeProducersResponseData)
-                client.ask((short) 0, new DescribeProducersRequestData().setTopics(List.of(topic)))
-                        .data();
+        var response = (DescribeProducersResponseData) client.ask(
+                        (short) 0,
+                        new DescribeProducersRequestData()
+                                .setTopics(new DescribeProducersRequestData.TopicRequestCollection(List.of(topic))))
+                .data();
 
         assertThat(response.topics().get(0).partitions().get(0).activeProducers())
                 .extracting(

@@ -15,6 +15,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.UUID;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Timeout;
@@ -29,7 +30,7 @@ abstract class ConnectionFixture {
 
     void connect(Path path, boolean mustLogIn) throws IOException {
         node = new TestDataPlane(path);
-        apis.serve(ApiKeys.API_VERSIONS, 0, 4, new ApiVersions(apis, () -> 1));
+        apis.serve(ApiKeys.API_VERSIONS, 0, 5, new ApiVersions(apis, new UUID(1, 2), 1, () -> 1));
         var policy = new ListenerPolicy("kafka", false, mustLogIn);
         server = FrameServer.start(
                 node.eventLoops,
