@@ -26,7 +26,11 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.RangeAssignor;
+import org.apache.kafka.clients.consumer.RoundRobinAssignor;
+import org.apache.kafka.clients.consumer.StickyAssignor;
 import org.apache.kafka.clients.consumer.SubscriptionPattern;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -43,6 +47,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The clients that people use for Kafka, over three nodes. {@code dev/kafka-clients} tries more of them, and more of each. */
 @Timeout(300)
@@ -146,6 +152,38 @@ class KafkaClientsIT {
             }
         }
         assertThat(read).isEqualTo(Map.of("classic", 200, "modern", 200, "own", 200));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            classes = {
+                RangeAssignor.class,
+                RoundRobinAssignor.class,
+                StickyAssignor.class,
+                CooperativeStickyAssignor.class
+            })
+    void shouldDescribeThePartitionsOfAClassicMember(Class<?> assignor) {
+        String name = assignor.getSimpleName();
+        create(name, 2);
+        Map<String, Object> settings = Map.of(
+                ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, SERVERS,
+                ConsumerConfig.GROUP_ID_CONFIG, name,
+                ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG, assignor.getName());
+        try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+            consumer.subscribe(List.of(name));
+            while (consumer.assignment().isEmpty()) {
+                consumer.poll(POLL);
+            }
+
+            assertThat(client.admin().groups().describe(name).join().members())
+                    .singleElement()
+                    .satisfies(member -> {
+                        assertThat(member.topics()).containsExactly(name);
+                        assertThat(member.assignment().current())
+                                .extracting(one -> one.partition())
+                                .containsExactly(0, 1);
+                    });
+        }
     }
 
     /** The node tells which topics match, by their ids: the client has to ask for their names. */

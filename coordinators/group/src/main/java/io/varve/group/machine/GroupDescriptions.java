@@ -6,13 +6,16 @@ import io.varve.proto.v1.GroupListing;
 import io.varve.proto.v1.GroupMember;
 import io.varve.proto.v1.GroupState;
 import io.varve.proto.v1.PartitionName;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
+import org.apache.kafka.common.protocol.types.SchemaException;
 
 /** What groups look like, in our spelling. */
 final class GroupDescriptions {
@@ -89,14 +92,40 @@ final class GroupDescriptions {
                 .setType("classic")
                 .setAssignor(group.protocolData())
                 .addAllMembers(group.members().stream()
-                        .map(member -> GroupMember.newBuilder()
-                                .setMemberId(member.memberId())
-                                .setInstanceId(member.groupInstanceId() == null ? "" : member.groupInstanceId())
-                                .setClientId(member.clientId())
-                                .setHost(host(member.clientHost()))
-                                .build())
+                        .map(member -> member(member, group.protocolType()))
                         .sorted(ORDER)
                         .toList());
+    }
+
+    /** The subscription and the assignment are bytes that clients wrote. Only consumers' are known, and only while their group is stable. */
+    private static GroupMember member(DescribeGroupsResponseData.DescribedGroupMember member, String protocolType) {
+        GroupMember.Builder described = GroupMember.newBuilder()
+                .setMemberId(member.memberId())
+                .setInstanceId(member.groupInstanceId() == null ? "" : member.groupInstanceId())
+                .setClientId(member.clientId())
+                .setHost(host(member.clientHost()));
+        if (!protocolType.equals(ConsumerProtocol.PROTOCOL_TYPE) || member.memberMetadata().length == 0) {
+            return described.build();
+        }
+        try {
+            List<String> topics = ConsumerProtocol.deserializeSubscription(ByteBuffer.wrap(member.memberMetadata()))
+                    .topics();
+            List<PartitionName> assigned = member.memberAssignment().length == 0
+                    ? List.of()
+                    : ConsumerProtocol.deserializeAssignment(ByteBuffer.wrap(member.memberAssignment()))
+                            .partitions()
+                            .stream()
+                            .map(one -> OffsetMessages.name(one.topic(), one.partition()))
+                            .sorted(BY_NAME)
+                            .toList();
+            return described
+                    .addAllSubscribedTopics(topics.stream().sorted().toList())
+                    .addAllAssigned(assigned)
+                    .addAllTarget(assigned)
+                    .build();
+        } catch (SchemaException _) {
+            return described.build();
+        }
     }
 
     /** Java's text of an address begins with the name, if it was looked up, and a slash. */
