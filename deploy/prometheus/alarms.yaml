@@ -138,6 +138,13 @@ groups:
         annotations:
           summary: "queue {{ $labels.queue }} has a backlog, whose oldest record is {{ $value }} s old"
           runbook: docs/runbooks/alerts.md#varvequeuebehind
+      - alert: VarveQueueDeadLetters
+        expr: max by (job, cluster, namespace, queue) (varve_queue_dead_letters) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "queue {{ $labels.queue }} has {{ $value }} dead letters"
+          runbook: docs/runbooks/alerts.md#varvequeuedeadletters
       - alert: VarveQueueHoldsRetention
         expr: sum by (job, cluster, namespace, queue, topic) (varve_queue_held_records) > 0
         for: 10m

@@ -264,6 +264,9 @@ public enum HealthReason {
 
     // Start a worker, or delete the queue. The health check reports it once a job has waited for more than a day.
     QUEUE_WITHOUT_WORKERS(LOCAL, "VarveQueueBehind"),
+    // Only in `varve why`: jobs have failed for good. List them with `varve queue dead`, and then redrive or remove
+    // them.
+    QUEUE_DEAD_LETTERS(NOTICE, "VarveQueueDeadLetters"),
     // Workers hold all the records that a partition allows. Check that they acknowledge them, or raise
     // `share.partition.max.record.locks`.
     QUEUE_LOCK_LIMIT(LOCAL),

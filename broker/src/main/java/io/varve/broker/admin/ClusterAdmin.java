@@ -30,7 +30,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -72,28 +71,28 @@ public final class ClusterAdmin {
                                 .orElse(nodes));
     }
 
-    public ListPartitionsResponse listPartitions(Caller caller, ListPartitionsRequest request) {
-        ListPartitionsResponse listed = PartitionListings.list(context.image().get(), request, caller);
-        return context.local()
-                .metadataAge()
-                .map(age -> listed.toBuilder()
-                        .setStaleMetadata(StaleMetadata.unprobed(context.node().id(), age))
-                        .build())
-                .orElse(listed);
+    public CompletableFuture<ListPartitionsResponse> listPartitions(Caller caller, ListPartitionsRequest request) {
+        return ClusterSnapshot.takeIfStale(context).thenApply(stale -> {
+            ListPartitionsResponse listed =
+                    PartitionListings.list(context.image().get(), request, caller, ClusterSnapshot.view(stale));
+            return stale.map(cluster -> listed.toBuilder()
+                            .setStaleMetadata(cluster.staleMetadata())
+                            .build())
+                    .orElse(listed);
+        });
     }
 
     public CompletableFuture<DescribePartitionResponse> describePartition(
             Caller caller, DescribePartitionRequest request) {
         caller.authorize(request);
-        Optional<Duration> age = context.local().metadataAge();
+        MetadataImage image = context.image().get();
         return new PartitionDescriptions(context.nodes())
-                .describe(context.image().get(), request.getTopic(), request.getPartition())
-                .thenApply(partition -> age.isEmpty()
-                        ? partition
-                        : partition.toBuilder()
-                                .setStaleMetadata(
-                                        StaleMetadata.unprobed(context.node().id(), age.get()))
-                                .build());
+                .describe(image, request.getTopic(), request.getPartition())
+                .thenCombine(
+                        ClusterSnapshot.takeIfStale(context),
+                        (described, stale) -> stale.map(
+                                        cluster -> PartitionDescriptions.probed(described, image, cluster))
+                                .orElse(described));
     }
 
     public LogDirectory logDirectory(Caller caller, Predicate<String> isWanted) {

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -109,6 +110,25 @@ public record ClusterSnapshot(
 
     public boolean hasLeader(PartitionImage partition) {
         return partition.hasLeader() && !isMissing(partition.leader());
+    }
+
+    /** A missing node neither leads the partition nor is in sync. */
+    PartitionImage probed(PartitionImage partition) {
+        return new PartitionImage(
+                partition.partition(),
+                partition.assignment(),
+                new PartitionImage.InSync(inSync(partition), partition.elr(), partition.lastKnownElr()),
+                new PartitionImage.Leadership(
+                        hasLeader(partition) ? partition.leader() : PartitionImage.NO_LEADER, partition.leaderEpoch()),
+                partition.partitionEpoch(),
+                partition.minIsr(),
+                partition.durability(),
+                partition.lastUncleanEpoch());
+    }
+
+    /** Returns how a listing shows partitions, so that it agrees with the health check. */
+    static UnaryOperator<PartitionImage> view(Optional<ClusterSnapshot> stale) {
+        return stale.isPresent() ? stale.get()::probed : UnaryOperator.identity();
     }
 
     /** The members of the ISR, without the nodes that are missing. */

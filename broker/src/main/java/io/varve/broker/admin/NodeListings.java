@@ -31,8 +31,9 @@ public final class NodeListings {
         image.brokers().values().forEach(broker -> nodes.put(broker.id(), describe(broker, listener, voters)));
         reports.forEach((id, report) -> nodes.computeIfPresent(
                 id,
-                (same, node) ->
-                        (report.hasTraffic() ? node.setTraffic(report.getTraffic()) : node).setDisk(report.getDisk())));
+                (same, node) -> (report.hasTraffic() ? node.setTraffic(report.getTraffic()) : node)
+                        .setDisk(report.getDisk())
+                        .setConsoleAddress(report.getConsoleAddress())));
         for (TopicImage topic : image.topics().all()) {
             topic.partitions().forEach(partition -> count(partition, nodes));
         }
@@ -48,6 +49,8 @@ public final class NodeListings {
         for (NodeListing.Builder node : corrected.getNodesBuilderList()) {
             if (stale.isMissing(node.getId())) {
                 node.setStatus(NodeStatus.NODE_STATUS_FENCED)
+                        .clearLeaders()
+                        .clearInSyncReplicas()
                         .setProbeError(stale.survey().error(node.getId()).orElse(""));
             }
         }

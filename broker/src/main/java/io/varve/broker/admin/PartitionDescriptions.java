@@ -37,6 +37,21 @@ public record PartitionDescriptions(LeaderQueries leaders) {
         return fromLeader.thenApply(seen -> answer(image, topic.get(), p, seen));
     }
 
+    /** Corrects a description of stale metadata with the result of the probes. */
+    static DescribePartitionResponse probed(
+            DescribePartitionResponse described, MetadataImage image, ClusterSnapshot stale) {
+        var corrected = described.toBuilder().setStaleMetadata(stale.staleMetadata());
+        String topic = described.getMetadata().getTopic();
+        image.topic(topic)
+                .flatMap(found -> found.partition(described.getMetadata().getPartition()))
+                .ifPresent(
+                        partition -> corrected.setMetadata(PartitionListings.listing(topic, stale.probed(partition))));
+        corrected.getReplicasBuilderList().stream()
+                .filter(replica -> stale.isMissing(replica.getNodeId()))
+                .forEach(replica -> replica.setInSync(false).setFenced(true));
+        return corrected.build();
+    }
+
     private static Error noLeader(String topic, PartitionImage partition) {
         return Refusals.of(
                 ErrorReason.ERROR_REASON_LEADER_NOT_AVAILABLE,

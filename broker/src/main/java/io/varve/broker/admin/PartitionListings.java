@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /** Lists the partitions of an image, page by page. */
 public final class PartitionListings {
@@ -29,12 +30,14 @@ public final class PartitionListings {
     private PartitionListings() {}
 
     /** @throws BrokerException if the page size, the page token or a filter is invalid */
-    static ListPartitionsResponse list(MetadataImage image, ListPartitionsRequest request, Caller caller) {
+    static ListPartitionsResponse list(
+            MetadataImage image, ListPartitionsRequest request, Caller caller, UnaryOperator<PartitionImage> view) {
         int pageSize = pageSize(request.getPageSize());
         PageCursor after = PageCursor.of(request.getPageToken());
         var answer = ListPartitionsResponse.newBuilder();
         for (TopicImage topic : topics(image, request, answer, caller)) {
-            for (PartitionImage partition : topic.partitions()) {
+            for (PartitionImage stored : topic.partitions()) {
+                PartitionImage partition = view.apply(stored);
                 if (!after.isBefore(topic.name(), partition.partition()) || !wanted(partition, request)) {
                     continue;
                 }

@@ -55,7 +55,9 @@ import io.varve.proto.v1.WhoAmIRequest;
 import io.varve.proto.v1.WhoAmIResponse;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -94,7 +96,17 @@ public final class SecurityAdmin {
                 .setSuperUser(image().isSuper(caller.principal()))
                 .setMode(SecurityProtos.mode(access.mode(caller)))
                 .addAllExemptListeners(access.exemptListeners())
+                .addAllOperations(operations(caller, request.getResource(), request.getName()))
                 .build();
+    }
+
+    private static List<Operation> operations(Caller caller, Resource resource, String name) {
+        if (resource == Resource.RESOURCE_UNSPECIFIED || resource == Resource.UNRECOGNIZED) {
+            return List.of();
+        }
+        return EnumSet.range(Operation.OPERATION_READ, Operation.OPERATION_IDEMPOTENT_WRITE).stream()
+                .filter(operation -> caller.sees(operation, resource, name))
+                .toList();
     }
 
     public Map<String, UserImage> users(Caller caller) {

@@ -4,7 +4,6 @@ package io.varve.broker.admin;
 import io.varve.broker.inspection.NodeSurvey;
 import io.varve.proto.HealthReason;
 import io.varve.proto.v1.ClusterProblem;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -17,16 +16,6 @@ public final class StaleMetadata {
     private static final long UNKNOWN = -1;
 
     private StaleMetadata() {}
-
-    /** For a response that cannot wait for probes. */
-    static ClusterProblem unprobed(int nodeId, Duration age) {
-        return HealthReason.METADATA_STALE.finding(
-                "broker=" + nodeId,
-                "node " + nodeId + " has no contact with the metadata quorum, so its metadata " + age(age.toMillis()),
-                age.isZero() ? UNKNOWN : age.toMillis(),
-                0,
-                "run `varve cluster health`, which probes the nodes and names the voters to start");
-    }
 
     static ClusterProblem of(ClusterSnapshot cluster) {
         NodeSurvey survey = cluster.survey();

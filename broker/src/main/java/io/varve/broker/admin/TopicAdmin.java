@@ -428,11 +428,14 @@ public final class TopicAdmin {
     public CompletableFuture<DescribeTopicsResponse> describeTopics(Caller caller, DescribeTopicsRequest request) {
         caller.authorize(request);
         AdminErrors.requireItems("names", request.getNamesCount());
-        MetadataImage image = context.image().get();
-        TopicDescriptions descriptions = new TopicDescriptions(context.nodes());
-        return Futures.all(request.getNamesList().stream()
-                        .map(name -> descriptions.describe(image, name))
-                        .toList())
+        return ClusterSnapshot.takeIfStale(context)
+                .thenCompose(stale -> {
+                    MetadataImage image = context.image().get();
+                    var descriptions = new TopicDescriptions(context.nodes(), ClusterSnapshot.view(stale));
+                    return Futures.all(request.getNamesList().stream()
+                            .map(name -> descriptions.describe(image, name))
+                            .toList());
+                })
                 .thenApply(topics ->
                         DescribeTopicsResponse.newBuilder().addAllTopics(topics).build());
     }

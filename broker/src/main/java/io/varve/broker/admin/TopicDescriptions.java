@@ -19,9 +19,10 @@ import io.varve.proto.v1.TopicMode;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 
 /** Describes topics from the image and from the leaders of their partitions. <i>Thread-safe.</i> */
-record TopicDescriptions(LeaderQueries leaders) {
+record TopicDescriptions(LeaderQueries leaders, UnaryOperator<PartitionImage> view) {
 
     /** Never fails. A partition whose leader does not answer has only its metadata, and a status that gives the reason. */
     CompletableFuture<TopicDescription> describe(MetadataImage image, String name) {
@@ -52,7 +53,7 @@ record TopicDescriptions(LeaderQueries leaders) {
                         .setValue(TopicConfigCatalog.value(topic, config))
                         .setIsDefault(!topic.configs().containsKey(config))));
         return Futures.all(topic.partitions().stream()
-                        .map(p -> describe(topic.id(), p))
+                        .map(p -> describe(topic.id(), view.apply(p)))
                         .toList())
                 .thenApply(
                         partitions -> description.addAllPartitions(partitions).build());
@@ -73,20 +74,20 @@ record TopicDescriptions(LeaderQueries leaders) {
                     .build());
         }
         return leaders.partition(topicId, partition).thenApply(response -> {
-            LeaderView view = response.getView();
-            if (view.hasTiers()) {
-                description.setTiers(view.getTiers());
+            LeaderView seen = response.getView();
+            if (seen.hasTiers()) {
+                description.setTiers(seen.getTiers());
             }
             return description
-                    .setLogStartOffset(view.getLogStartOffset())
-                    .setHighWatermark(view.getHighWatermark())
-                    .setLogEndOffset(view.getLogEndOffset())
-                    .setFlushedEndOffset(view.getFlushedEndOffset())
-                    .setSizeBytes(view.getSizeBytes())
+                    .setLogStartOffset(seen.getLogStartOffset())
+                    .setHighWatermark(seen.getHighWatermark())
+                    .setLogEndOffset(seen.getLogEndOffset())
+                    .setFlushedEndOffset(seen.getFlushedEndOffset())
+                    .setSizeBytes(seen.getSizeBytes())
                     .setStatus(
                             response.hasError()
                                     ? ErrorReasons.name(response.getError().getReason())
-                                    : view.getStatus())
+                                    : seen.getStatus())
                     .build();
         });
     }

@@ -71,8 +71,9 @@ final class GroupExplanations {
                     problem(
                             group,
                             HealthReason.GROUP_WITHOUT_MEMBERS,
-                            name + " has no members and a lag of " + lag + " records",
-                            oldestMs,
+                            name + " has no members and a lag of " + lag + " records"
+                                    + QueueExplanations.oldest(oldestMs),
+                            UNKNOWN,
                             wasTooSlow(group.getLastEviction())
                                     ? "its consumers may still be running, but were too slow: "
                                             + EvictionText.remedy(group.getLastEviction())
@@ -118,10 +119,13 @@ final class GroupExplanations {
                             UNKNOWN,
                             releaseAdvice(member))));
         }
+        // A member without a subscription is no consumer, such as a Connect worker, or its assignment is unknown.
         long idle = group.getMembersList().stream()
+                .filter(member -> member.getSubscribedTopicsCount() > 0
+                        || !member.getTopicPattern().isEmpty())
                 .filter(member -> member.getAssignedCount() == 0 && member.getTargetCount() == 0)
                 .count();
-        if (idle > 0) {
+        if (idle > 0 && group.getOffsetsCount() > 0) {
             notices.add(problem(
                     group,
                     HealthReason.MEMBERS_WITHOUT_PARTITIONS,

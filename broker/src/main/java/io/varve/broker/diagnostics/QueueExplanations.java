@@ -15,6 +15,7 @@ import io.varve.proto.v1.QueueCounts;
 import io.varve.proto.v1.QueueDescription;
 import io.varve.proto.v1.QueuePartitionDescription;
 import io.varve.proto.v1.QueueStall;
+import io.varve.proto.v1.WaitingDeadLetters;
 import io.varve.queue.state.QueueStates;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -67,6 +68,7 @@ final class QueueExplanations {
         queue.getPartitionsList().forEach(this::checkRetention);
         checkLocks();
         checkLosses();
+        checkDeadLetters();
         return new FindingList()
                 .addAll(found.values())
                 .explain("%s has %s, %s and a lag of %s, with %d acquired"
@@ -136,9 +138,25 @@ final class QueueExplanations {
         if (workers() == 0 && sum(one -> one.getRecords().getAcquired()) == 0 && waiting > 0) {
             String message =
                     name + " has no workers, and " + count(waiting, "record") + (waiting == 1 ? " waits" : " wait");
-            addForQueue(problem(HealthReason.QUEUE_WITHOUT_WORKERS, message, "start its workers").toBuilder()
-                    .setSinceMs(max(QueuePartitionDescription::getOldestAgeMs))
-                    .build());
+            addForQueue(problem(
+                    HealthReason.QUEUE_WITHOUT_WORKERS,
+                    message + oldest(max(QueuePartitionDescription::getOldestAgeMs)),
+                    "start its workers"));
+        }
+    }
+
+    /** Returns the end of a sentence about a backlog. The age of its records says nothing about when its readers left. */
+    static String oldest(long ageMillis) {
+        return ageMillis < 0 ? "" : "; the oldest is " + MqttFindings.span(ageMillis) + " old";
+    }
+
+    private void checkDeadLetters() {
+        WaitingDeadLetters waiting = queue.getWaitingDeadLetters();
+        if (waiting.getCount() > 0) {
+            addForQueue(problem(
+                    HealthReason.QUEUE_DEAD_LETTERS,
+                    name + " has " + (waiting.getShared() ? "at most " : "") + count(waiting.getCount(), "dead letter"),
+                    "`varve queue dead " + argument + "` lists the reasons"));
         }
     }
 

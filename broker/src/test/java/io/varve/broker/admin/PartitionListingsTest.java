@@ -13,6 +13,7 @@ import io.varve.proto.v1.ListPartitionsResponse;
 import io.varve.proto.v1.PartitionFilter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
 class PartitionListingsTest {
@@ -114,7 +115,7 @@ class PartitionListingsTest {
     }
 
     private ListPartitionsResponse list(ListPartitionsRequest request) {
-        return PartitionListings.list(image, request, Caller.cluster());
+        return PartitionListings.list(image, request, Caller.cluster(), UnaryOperator.identity());
     }
 
     private List<String> filtered(PartitionFilter... filters) {

@@ -42,7 +42,10 @@ class GroupExplanationsTest {
 
         assertThat(answer.getSummary()).contains("billing is empty", "120 records");
         assertThat(answer.getProblemsList()).singleElement().satisfies(problem -> {
-            assertThat(problem.getSinceMs()).isEqualTo(5_000);
+            assertThat(problem.getSinceMs())
+                    .as("nobody knows when the members left")
+                    .isEqualTo(-1);
+            assertThat(problem.getMessage()).endsWith("120 records; the oldest is 5 s old");
             assertThat(problem.getNextStep()).contains("start its consumers");
         });
     }
@@ -51,7 +54,7 @@ class GroupExplanationsTest {
     void shouldNameTheMemberThatAllWaitForAndThoseWithNothingToRead() {
         ExplainResponse answer = explain(group(GroupState.GROUP_STATE_RECONCILING)
                 .addMembers(member().addAssigned(FIRST))
-                .addMembers(member())
+                .addMembers(member().addSubscribedTopics("orders"))
                 .build());
 
         assertThat(answer.getProblemsList()).isEmpty();
@@ -59,6 +62,14 @@ class GroupExplanationsTest {
                 .extracting(notice -> notice.getReason())
                 .containsExactly("GROUP_RECONCILING", "MEMBERS_WITHOUT_PARTITIONS");
         assertThat(answer.getNotices(0).getMessage()).contains("member m1 (app at 10.0.0.7)");
+    }
+
+    @Test
+    void shouldNotAdviseMorePartitionsForAMemberThatSubscribesToNothing() {
+        ExplainResponse answer = explain(
+                group(GroupState.GROUP_STATE_STABLE).addMembers(member()).build());
+
+        assertThat(answer.getNoticesList()).isEmpty();
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.varve.proto.v1.QueueDescription;
 import io.varve.proto.v1.QueueListing;
 import io.varve.proto.v1.QueueLock;
 import io.varve.proto.v1.QueuePartitionDescription;
+import io.varve.proto.v1.WaitingDeadLetters;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.ToLongFunction;
@@ -49,7 +50,7 @@ final class QueueReport {
     static String describe(QueueDescription queue) {
         List<QueuePartitionDescription> partitions = queue.getPartitionsList();
         boolean isKnown = partitions.stream().allMatch(partition -> partition.getLag() >= 0);
-        String head = "QUEUE %s   BACKLOG %s   WORKERS %d   DEAD-LETTER-TOPIC %s\n"
+        String head = "QUEUE %s   BACKLOG %s   WORKERS %d   DEAD-LETTER-TOPIC %s%s\n"
                 .formatted(
                         AclWords.shell(queue.getQueue()),
                         isKnown ? Units.grouped(sum(partitions, QueuePartitionDescription::getLag)) : "unknown",
@@ -57,13 +58,21 @@ final class QueueReport {
                                 .mapToInt(QueuePartitionDescription::getWorkers)
                                 .max()
                                 .orElse(0),
-                        Table.orDash(queue.getDeadLetterTopic()));
+                        Table.orDash(queue.getDeadLetterTopic()),
+                        queue.getDeadLetterTopic().isEmpty() ? "" : "   DEAD-LETTERS " + deadLetters(queue));
         if (partitions.isEmpty()) {
             return head + "The queue has not read any topic yet.\n";
         }
         return Stream.of(head, partitions(partitions), locks(partitions), remarks(partitions))
                 .filter(part -> !part.isEmpty())
                 .collect(Collectors.joining("\n"));
+    }
+
+    private static String deadLetters(QueueDescription queue) {
+        WaitingDeadLetters waiting = queue.getWaitingDeadLetters();
+        return queue.hasWaitingDeadLetters()
+                ? (waiting.getShared() ? "at most " : "") + Units.grouped(waiting.getCount())
+                : "unknown";
     }
 
     private static String partitions(List<QueuePartitionDescription> partitions) {

@@ -215,6 +215,7 @@ final class NodeInspector implements LocalNodeState {
         var report = InspectDiskResponse.newBuilder()
                 .setDisk(disk())
                 .setTraffic(metrics.traffic())
+                .setConsoleAddress(config.network().console().toString())
                 .addAllProblems(tieringProblems())
                 .addAllLinkFailures(health.linkFailures())
                 .addAllHoles(health.holes())

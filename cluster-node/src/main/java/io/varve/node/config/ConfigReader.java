@@ -96,7 +96,8 @@ public final class ConfigReader {
                 quorum.peerBind(),
                 quorum.peerAdvertised(),
                 quorum.raftBind(),
-                values.take(SettingKeys.HTTP_BIND));
+                values.take(SettingKeys.HTTP_BIND),
+                values.take(SettingKeys.CONSOLE_ADVERTISED));
         var threads = new ThreadsConfig(
                 values.take(SettingKeys.IO_THREADS),
                 values.take(SettingKeys.COLD_READ_THREADS),

@@ -2,6 +2,7 @@
 package io.varve.node.config;
 
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The node's addresses. <i>Immutable.</i>
@@ -17,9 +18,16 @@ public record NetworkConfig(
         HostPort peerBind,
         HostPort peerAdvertised,
         HostPort raftBind,
-        HostPort httpBind) {
+        HostPort httpBind,
+        Optional<HostPort> consoleAdvertised) {
 
     public NetworkConfig {
         listeners = List.copyOf(listeners);
+    }
+
+    /** Returns the address at which browsers reach the console. */
+    public HostPort console() {
+        return consoleAdvertised.orElse(
+                httpBind.isWildcard() ? listeners.getFirst().advertised().withPort(httpBind.port()) : httpBind);
     }
 }

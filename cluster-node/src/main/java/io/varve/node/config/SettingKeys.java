@@ -105,6 +105,17 @@ final class SettingKeys {
             "The address of the HTTP endpoint, which serves /metrics, /health/live, /health/ready and the"
                     + " console. Change it when Prometheus or health probes run on another machine.");
 
+    static final SettingKey<Optional<HostPort>> CONSOLE_ADVERTISED = new SettingKey<Optional<HostPort>>(
+                    "console.advertised",
+                    text -> Optional.of(HostPort.parse(text)),
+                    Optional.empty(),
+                    false,
+                    "HOST:PORT",
+                    "port 0 to 65535",
+                    "The address at which browsers reach this node's console. Another node's console links to it when"
+                            + " that node fails. Set it when a container or a proxy changes the address.")
+            .withDefaultNote("http.bind, with the host of the first listener instead of a wildcard");
+
     static final SettingKey<ConsoleClients> CONSOLE_CLIENTS = choice(
                     "console.clients",
                     ConsoleClients.LOOPBACK,

@@ -80,6 +80,7 @@ public final class SettingsHelp {
                     List.of(
                             LISTENERS,
                             of(SettingKeys.HTTP_BIND),
+                            of(SettingKeys.CONSOLE_ADVERTISED),
                             of(SettingKeys.CONSOLE_CLIENTS),
                             of(SettingKeys.CONSOLE_ACTIONS),
                             of(SettingKeys.CONNECTIONS_PER_ADDRESS))),

@@ -30,11 +30,13 @@ import io.varve.proto.v1.QueuePartitionDescription;
 import io.varve.proto.v1.QueuePartitionDescriptionOrBuilder;
 import io.varve.proto.v1.QueueStall;
 import io.varve.proto.v1.Resource;
+import io.varve.proto.v1.WaitingDeadLetters;
 import io.varve.queue.state.QueueStates;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -113,18 +115,23 @@ record QueueDescriptions(QueueCluster cluster) {
     /** The future never fails. */
     CompletableFuture<QueueDescription> describe(Caller caller, String queue, boolean withAge) {
         QueueDescription.Builder description = QueueDescription.newBuilder().setQueue(queue);
+        String deadLetters = deadLetterTopic(caller, queue);
+        CompletableFuture<Optional<WaitingDeadLetters>> counted = deadLetters.isEmpty()
+                ? CompletableFuture.completedFuture(Optional.empty())
+                : new DeadLetterCounts(cluster).count(caller, queue, deadLetters);
         return cluster.existing(caller, queue)
                 .thenCompose(stored -> partitions(caller, queue, stored))
                 .thenCompose(partitions ->
                         withAge ? addAges(caller, partitions) : CompletableFuture.completedFuture(partitions))
-                .thenApply(partitions -> {
+                .thenCombine(counted, (partitions, waiting) -> {
+                    waiting.ifPresent(description::setWaitingDeadLetters);
                     GroupConfig config = cluster.image().groupConfig(queue);
                     if (caller.sees(Operation.OPERATION_DESCRIBE_CONFIGS, Resource.RESOURCE_GROUP, queue)) {
                         description.addAllConfigs(entries(cluster.image(), config));
                     }
                     partitions.forEach(description::addPartitions);
                     return description
-                            .setDeadLetterTopic(deadLetterTopic(caller, queue))
+                            .setDeadLetterTopic(deadLetters)
                             .setCoordinator(cluster.states().coordinatorOf(queue))
                             .build();
                 })

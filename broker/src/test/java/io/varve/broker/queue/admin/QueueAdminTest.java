@@ -437,7 +437,8 @@ class QueueAdminTest {
 
         assertThat(explain(QUEUE).join().getProblemsList())
                 .extracting(ClusterProblem::getMessage)
-                .contains("queue mailers has no workers, and 10 records wait");
+                .anyMatch(message ->
+                        message.startsWith("queue mailers has no workers, and 10 records wait; the oldest is "));
         assertThat(explain("from-kafka").join().getSummary()).contains("queue from-kafka", "lag of 7");
         assertThat(refusal(explain("nobody")).getReason()).isEqualTo(ErrorReason.ERROR_REASON_GROUP_ID_NOT_FOUND);
     }

@@ -97,6 +97,20 @@ class RedriveTest {
     }
 
     @Test
+    void shouldCountTheDeadLettersThatNoRedriveHasPassed() {
+        assertThat(fixture.describe(root(), QUEUE).getWaitingDeadLetters().getCount())
+                .isEqualTo(4);
+        redrive(request().setMaxRecords(3));
+        assertThat(fixture.describe(root(), QUEUE).getWaitingDeadLetters().getCount())
+                .isEqualTo(1);
+        redrive(request());
+
+        var described = fixture.describe(root(), QUEUE);
+        assertThat(described.hasWaitingDeadLetters()).isTrue();
+        assertThat(described.getWaitingDeadLetters().getCount()).isZero();
+    }
+
+    @Test
     void shouldWorkInBoundedStepsAndLeaveOutRecordsThatDieAgain() {
         RedriveResponse first = redrive(request().setMaxRecords(3));
         assertThat(counts(first)).containsExactly(3L, 0L, 0L, 0L, 1L);

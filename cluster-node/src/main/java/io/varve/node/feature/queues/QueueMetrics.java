@@ -61,6 +61,15 @@ public record QueueMetrics(Supplier<List<QueueDescription>> queues, Supplier<Lis
         Series held = new Series(
                 "varve_queue_held_records",
                 "Records past retention.ms that the partitions which this node leads keep for the queue; absent if there are none.");
+        Series letters = new Series(
+                "varve_queue_dead_letters",
+                "Dead letters that have been neither redriven nor removed. If queues share a dead-letter topic, each counts those of the others too.");
+        queues.get().stream()
+                .filter(QueueDescription::hasWaitingDeadLetters)
+                .limit(TOPICS_MAX)
+                .forEach(queue -> letters.add(
+                        Labels.of("queue", queue.getQueue()),
+                        queue.getWaitingDeadLetters().getCount()));
         holds.get().stream()
                 .filter(hold -> hold.getHeldRecords() > 0)
                 .forEach(hold ->
@@ -72,7 +81,8 @@ public record QueueMetrics(Supplier<List<QueueDescription>> queues, Supplier<Lis
             oldest.add(topic.labels(), topic.max(QueuePartitionDescription::getOldestAgeMs) / MILLIS);
             workers.add(topic.labels(), topic.max(QueuePartitionDescription::getWorkers));
         }
-        return new MetricSnapshots(records.gauge(), oldest.gauge(), workers.gauge(), lost.gauge(), held.gauge());
+        return new MetricSnapshots(
+                records.gauge(), oldest.gauge(), workers.gauge(), lost.gauge(), held.gauge(), letters.gauge());
     }
 
     private List<QueueTopic> topics() {

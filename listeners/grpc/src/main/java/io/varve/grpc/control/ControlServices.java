@@ -110,7 +110,7 @@ public final class ControlServices implements AutoCloseable {
                 .async(ClusterServiceGrpc.getExplainMethod(), broker.diagnostics()::explain)
                 .authorized(ClusterServiceGrpc.getDescribeQuorumMethod(), cluster::quorumDescription)
                 .async(ClusterServiceGrpc.getListNodesMethod(), cluster::listNodes)
-                .sync(ClusterServiceGrpc.getListPartitionsMethod(), cluster::listPartitions)
+                .async(ClusterServiceGrpc.getListPartitionsMethod(), cluster::listPartitions)
                 .async(ClusterServiceGrpc.getDescribePartitionMethod(), cluster::describePartition)
                 .async(
                         ClusterServiceGrpc.getElectLeadersMethod(),
