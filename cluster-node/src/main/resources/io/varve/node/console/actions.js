@@ -26,13 +26,45 @@ const BY_PAGE = new Map(
   }),
 );
 
+/** The resource that a page shows, and the parameter of the address that names it. */
+const RESOURCES = new Map(
+  Object.entries({
+    topic: ["TOPIC", "topic"],
+    partition: ["TOPIC", "topic"],
+    records: ["TOPIC", "topic"],
+    subject: ["SUBJECT", "subject"],
+    group: ["GROUP", "group"],
+    queue: ["GROUP", "queue"],
+    transaction: ["TRANSACTIONAL_ID", "id"],
+  }),
+);
+const PERMISSIONS = new Map([
+  [produceRecord, "WRITE"],
+  [configureTopic, "ALTER_CONFIGS"],
+  [addPartitions, "ALTER"],
+  [deleteTopic, "DELETE"],
+  [registerSchema, "WRITE"],
+  [configureSchemas, "ALTER_CONFIGS"],
+  [deleteSchemas, "DELETE"],
+  [resetOffsets, "READ"],
+  [redrive, "READ"],
+  [abortTransaction, "WRITE"],
+]);
+
+/** The request of `WhoAmI` for the user's permissions on a page. */
+export function resourceOf(page, query) {
+  const [type, parameter] = RESOURCES.get(page) ?? [];
+  return type && { resource: `RESOURCE_${type}`, name: query[parameter] };
+}
+
 const readOnly = () => ({
   title: "This console is read-only",
   fields: () =>
     h("p", null, withCommands("To make changes here, set `console.actions: true` on this node and restart it.")),
 });
 
-export function actionButtons(page, query, start) {
+/** `operations` are those that the user may perform on the page's resource. */
+export function actionButtons(page, query, operations, start) {
   const button = ([label, action]) =>
     h(
       "button",
@@ -45,8 +77,8 @@ export function actionButtons(page, query, start) {
       },
       label,
     );
-  const offered = BY_PAGE.get(page);
-  return (
-    offered && h("div", { class: "row" }, Object.entries(HAS_ACTIONS ? offered : { "Read-only": readOnly }).map(button))
-  );
+  if (!BY_PAGE.has(page)) return null;
+  const isAllowed = ([, action]) => !RESOURCES.has(page) || operations.includes(`OPERATION_${PERMISSIONS.get(action)}`);
+  const offered = HAS_ACTIONS ? Object.entries(BY_PAGE.get(page)).filter(isAllowed) : [["Read-only", readOnly]];
+  return h("div", { class: "row" }, offered.map(button));
 }

@@ -18,7 +18,7 @@ async function post(method, request, authorization, signal, timeoutMillis = TIME
     });
     text = await response.text();
   } catch {
-    throw new Error("This node is not responding. You can open the console on any other node.");
+    throw Object.assign(new Error("This node is not responding."), { isUnreachable: true });
   }
   const answer = response.headers.get("Content-Type")?.startsWith("application/json")
     ? JSON.parse(text)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The application shell: routing, periodic refreshes and the login.
 import { aclsPage, quotasPage, rolesPage, usersPage } from "./access.js";
-import { actionButtons } from "./actions.js";
+import { actionButtons, resourceOf } from "./actions.js";
 import { attempt, call, isLoggedIn, logIn, logOut, revokeToken } from "./api.js";
 import { clusterPage, nodePage } from "./cluster.js";
 import { ActionDialog, actionFailure } from "./dialog.js";
@@ -15,6 +15,7 @@ import { protectionPage } from "./protection.js";
 import { queuePage, queuesPage } from "./queues.js";
 import { reassignmentsPage } from "./reassignments.js";
 import { recordPage } from "./record.js";
+import { forgetSearch } from "./records.js";
 import { replicationPage } from "./replication.js";
 import { schemaPage, schemasPage, subjectPage } from "./schemas.js";
 import { endSignOn, signOnButton, signOnFailure } from "./signon.js";
@@ -23,6 +24,7 @@ import { partitionPage, topicsPage } from "./topics.js";
 import { transactionPage, transactionsPage } from "./transactions.js";
 
 const REFRESH_MILLIS = 2000;
+const SHOWN_CONSOLES = 10;
 const TABS = {
   cluster: "Cluster",
   topics: "Topics",
@@ -71,6 +73,8 @@ const PAGES = {
 let visit;
 let me;
 let nodes;
+/** The address of each node's console, by node id. A node that is down keeps its last one. */
+const consoles = new Map();
 let isPaused = false;
 
 function open() {
@@ -88,9 +92,12 @@ function open() {
 async function refresh(mine) {
   mine.isLoading = true;
   try {
-    me = await call("WhoAmI");
+    me = await call("WhoAmI", resourceOf(mine.name, mine.query));
+    mine.operations = me.operations;
     // Every page warns of stale metadata, but one refusal is enough for the audit log.
     if (nodes?.error?.status !== 403 || !mine.content) nodes = await attempt("ListNodes");
+    for (const node of nodes.nodes ?? []) if (node.consoleAddress) consoles.set(node.id, node.consoleAddress);
+    if (!mine.name && nodes.error?.status === 403 && mine === visit) return location.replace(address("topics"));
     Object.assign(mine, { content: await mine.page.load(mine.query, nodes), at: Date.now(), error: null });
   } catch (error) {
     mine.error = error;
@@ -105,6 +112,7 @@ function askForLogin(error) {
   me = null;
   visit = { isLogin: true, error };
   draw();
+  forgetSearch();
   document.querySelector("input").focus();
 }
 
@@ -152,6 +160,12 @@ function header() {
   );
 }
 
+function otherConsoles() {
+  const others = [...consoles].filter(([, host]) => host !== location.host).slice(0, SHOWN_CONSOLES);
+  const link = ([id, host]) => h("a", { href: `${location.protocol}//${host}/${location.hash}` }, `node ${id}`);
+  return h("p", { class: "row" }, `Open the console of another node${others.length > 0 ? ":" : "."}`, others.map(link));
+}
+
 function showAction(mine, action) {
   mine.action = action;
   if (action) mine.result = null;
@@ -180,7 +194,7 @@ function draw() {
           "div",
           { class: "row ends heading" },
           h("h1", { tabindex: -1 }, title),
-          content && actionButtons(mine.name, query, (chosen) => showAction(mine, chosen)),
+          content && actionButtons(mine.name, query, mine.operations, (chosen) => showAction(mine, chosen)),
         ),
         h(
           "div",
@@ -188,14 +202,14 @@ function draw() {
           result?.message && h("p", { class: "card" }, state("good", result.message)),
           result?.error && actionFailure(result.error),
         ),
-        h("div", { role: "alert" }, error && failure(error)),
+        h("div", { role: "alert" }, error && failure(error), error?.isUnreachable && otherConsoles()),
         content && (error || isPaused) && h("p", { class: "warn" }, `Showing data from ${time(at)}.`),
         !isLogin &&
           nodes?.staleMetadata &&
           h("p", { class: "warn" }, `Stale metadata: ${nodes.staleMetadata.message}.`),
         isLogin && signOnButton(askForLogin),
         isLogin && loginForm(),
-        !isLogin && h("div", null, content ?? (!error && quiet("Loading…"))),
+        !isLogin && h("div", { class: error && "outdated" }, content ?? (!error && quiet("Loading…"))),
       ),
       action &&
         h(ActionDialog, {

@@ -3,7 +3,7 @@
 import { attempt, call } from "./api.js";
 import { checkbox } from "./controls.js";
 import { bytes, count, duration, word } from "./format.js";
-import { internalProblems, PROBLEM_FILTERS } from "./internal.js";
+import { internalProblems } from "./internal.js";
 import {
   address,
   facts,
@@ -16,11 +16,21 @@ import {
   section,
   state,
   table,
+  titledTable,
+  whileCurrent,
   why,
   withInternal,
 } from "./parts.js";
 import { h } from "./preact.js";
 import { nodeHistory, plots } from "./traffic.js";
+
+const SHOWN_PROBLEMS = 20;
+/** The counts of the health check, the worst first, and the filters that list their partitions. */
+const PROBLEMS = {
+  offline: "PARTITION_FILTER_OFFLINE",
+  underMinIsr: "PARTITION_FILTER_UNDER_MIN_ISR",
+  underReplicated: "PARTITION_FILTER_UNDER_REPLICATED",
+};
 
 const nodeState = ({ status }) =>
   word(status) === "fenced" ? state("bad", "down") : state(word(status) === "alive" ? "good" : "warn", word(status));
@@ -30,35 +40,52 @@ const diskFree = ({ disk }) =>
     ? state("bad", `${word(disk.status)}, ${bytes(disk.freeBytes)}`)
     : bytes(disk?.freeBytes);
 
-/** A section without partitions is omitted, unless it has `controls` that could reveal some. */
 const partitionTable = (title, { error, partitions, nextPageToken }, controls) =>
   error
     ? failure(error)
-    : (partitions.length > 0 || controls) &&
-      section(
+    : section(
         nextPageToken ? `${title} (first ${partitions.length})` : title,
         controls,
         partitions.length > 0 ? table(title, partitions, PARTITION_COLUMNS) : nothing("No partitions match."),
       );
 
+/** The worst state comes first, and within each state the user's topics come before the internal ones. */
+async function worstPartitions(counts) {
+  const requests = Object.entries(PROBLEMS)
+    .filter(([name]) => counts[name] > 0)
+    .flatMap(([, filter]) => [
+      { filters: [filter], pageSize: SHOWN_PROBLEMS },
+      { filters: [filter], pageSize: SHOWN_PROBLEMS, includeInternal: true },
+    ]);
+  const pages = await Promise.all(requests.map((request) => attempt("ListPartitions", request)));
+  const failed = pages.find((page) => page.error);
+  if (failed) return failure(failed.error);
+  const worst = new Map(pages.flatMap((page) => page.partitions).map((one) => [`${one.topic}:${one.partition}`, one]));
+  return [
+    titledTable(
+      "Under-replicated and offline partitions",
+      [...worst.values()].slice(0, SHOWN_PROBLEMS),
+      PARTITION_COLUMNS,
+    ),
+    (worst.size > SHOWN_PROBLEMS || pages.some((page) => page.nextPageToken)) &&
+      h("p", null, link("Show all partitions with problems", "replication", { show: "problems", internal: "on" })),
+  ];
+}
+
 export async function clusterPage(_query, { nodes, error }) {
   if (error?.status === 403)
     return nothing("You are not authorized to describe the cluster. Topics and Groups list those that you may see.");
   if (error) throw error;
-  const [cluster, ailing, history] = await Promise.all([
-    call("DescribeCluster"),
-    attempt("ListPartitions", {
-      filters: PROBLEM_FILTERS,
-      includeInternal: true,
-      pageSize: 20,
-    }),
-    nodeHistory(),
-  ]);
+  const [cluster, history] = await Promise.all([call("DescribeCluster"), nodeHistory()]);
   const { total, internalPartitions } = cluster.partitions;
   return [
     facts({
-      Health: h("span", { role: "status" }, cluster.healthy ? state("good", "healthy") : state("bad", "unhealthy")),
-      "Nodes alive": `${cluster.aliveNodes.length} of ${nodes.length}`,
+      Health: h(
+        "span",
+        { role: "status" },
+        whileCurrent(cluster.healthy ? state("good", "healthy") : state("bad", "unhealthy")),
+      ),
+      "Nodes alive": whileCurrent(`${cluster.aliveNodes.length} of ${nodes.length}`),
       Topics: withInternal(cluster.partitions.topics, cluster.partitions.internalTopics),
       Partitions: withInternal(total - internalPartitions, internalPartitions),
       "Under-replicated": count(cluster.partitions.underReplicated),
@@ -72,7 +99,7 @@ export async function clusterPage(_query, { nodes, error }) {
       "Nodes",
       table("Nodes", nodes, {
         Node: (node) => nodeLink(node.id),
-        State: nodeState,
+        State: (node) => whileCurrent(nodeState(node)),
         Role: (node) => (node.id === cluster.controllerId ? "controller" : node.voter ? "voter" : "non-voter"),
         Address: (node) => node.host && `${node.host}:${node.port}`,
         "#Leads": (node) => count(node.leaders),
@@ -83,7 +110,7 @@ export async function clusterPage(_query, { nodes, error }) {
       internalPartitions > 0 &&
         h("p", { class: "quiet" }, "A node's counts include the partitions of internal topics."),
     ),
-    partitionTable("Under-replicated and offline partitions", ailing),
+    await worstPartitions(cluster.partitions),
   ];
 }
 
@@ -108,7 +135,7 @@ export async function nodePage(query, { nodes, error }) {
   ]);
   return [
     facts({
-      State: nodeState(node),
+      State: whileCurrent(nodeState(node)),
       Rack: node.rack || "none",
       "Disk free": diskFree(node),
       "Up for": duration(node.traffic?.uptimeMs),

@@ -126,11 +126,17 @@ export class ActionDialog extends Component {
     const name = isLoaded && (plan?.confirm ?? action.confirm);
     const onInput = ({ target }) => {
       if (target.name !== "confirmation")
-        this.setState({ typed: Object.fromEntries(new FormData(target.form)), plan: null });
+        this.setState({ typed: Object.fromEntries(new FormData(target.form)), plan: null, message: null });
+    };
+    const onKeyDown = (event) => {
+      const isEdited = [...this.base.querySelectorAll("textarea")].some((one) => one.value !== one.defaultValue);
+      if (event.key !== "Escape" || !isEdited || message) return;
+      event.preventDefault();
+      this.setState({ error: new Error("Escape does not discard your text. Choose Cancel to discard it.") });
     };
     return h(
       "dialog",
-      { "aria-labelledby": "action-title", onClose },
+      { "aria-labelledby": "action-title", onClose, onKeyDown },
       form(
         { autocomplete: "off", onInput },
         (values) => this.step(() => this.submit(values)),

@@ -58,9 +58,9 @@ export class DownloadAll extends Component {
   }
 
   async collect(signal) {
-    const { query, position } = this.props;
+    const { query, bounds } = this.props;
     const from = (query.from ?? "newest") === "newest" ? "oldest" : query.from;
-    const search = await Search.open({ ...query, from, limit: PAGE_SIZES.at(-1) }, signal, position);
+    const search = await Search.open({ ...query, from, limit: PAGE_SIZES.at(-1) }, signal, bounds);
     const parts = [];
     let saved = 0;
     let uncommitted = 0;

@@ -45,13 +45,13 @@ export async function groupsPage(query) {
     filterForm("groups", query),
     errors.map(failure),
     rows.length === 0
-      ? nothing("No group matches the filter.")
+      ? nothing(errors.length > 0 ? "The groups are unknown." : "No group matches the filter.")
       : table("Groups", described, {
           Group: ({ group }) => link(group, "group", { group }),
           "#Lag": (one) => lagTrend(history, one.group, lag(one)),
           State: groupState,
           "#Max time lag": longestWait,
-          "#Members": (one) => count(one.members.length),
+          "#Members": (one) => count(one.error ? -1 : one.members.length),
         }),
     pager,
     gaps(history),

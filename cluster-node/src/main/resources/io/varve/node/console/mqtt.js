@@ -27,7 +27,7 @@ import { mqttPlots, nodeHistory } from "./traffic.js";
 
 const VIEWS = { mqtt: "Overview", sessions: "Sessions", retained: "Retained messages" };
 const DIRECTIONS = { MQTT_DIRECTION_IN: "from devices", MQTT_DIRECTION_OUT: "to devices", MQTT_DIRECTION_BOTH: "both" };
-const PUBLISH = "mosquitto_pub -q 1 -t sensors/kitchen -m 21.5";
+const PUBLISH = "mosquitto_pub -h HOST -p PORT -q 1 -t sensors/kitchen -m 21.5";
 
 const sessionLink = ({ clientId }) => verbatim(link(clientId, "session", { id: clientId }));
 const sessionState = (session) => state(word(session.state) === "offline" ? "warn" : "good", word(session.state));
@@ -82,8 +82,7 @@ export async function mqttPage(query, { nodes = [] }) {
   if (shards.length === 0)
     return [
       nothing(
-        "No MQTT client has connected yet. Clients need a node with a listener of the protocol mqtt or mqtt-ws; " +
-          "a new local cluster has one at port 1883. Publish a message:",
+        "No MQTT client has connected yet. Publish a message to the address of a listener with the protocol mqtt:",
         PUBLISH,
       ),
       why({ ...explained, summary: "", notices: [] }),

@@ -34,6 +34,12 @@ export const withInternal = (own, internal) => [count(own), internal > 0 && quie
 export const state = (tone, text) =>
   h("span", { class: tone }, h("span", { "aria-hidden": true }, `${MARKS[tone]} `), text);
 
+/** A verdict that turns into "unknown" when the page can no longer be refreshed. */
+export const whileCurrent = (verdict) => [
+  h("span", { class: "when-current" }, verdict),
+  h("span", { class: "when-outdated" }, "unknown"),
+];
+
 const partitionState = (status) => state({ ok: "good", "under-replicated": "warn" }[status] ?? "bad", status);
 
 export const partitionLink = ({ topic, partition }) => link(`${topic}:${partition}`, "partition", { topic, partition });

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The action that produces one record.
-import { call } from "./api.js";
+import { attempt, call } from "./api.js";
 import { area, change, choice, columns, sendable } from "./dialog.js";
 import { count, parseTime, parseWhole, toBase64 } from "./format.js";
 import { field, link, withCommands } from "./parts.js";
-import { h } from "./preact.js";
+import { Component, h } from "./preact.js";
 
 const NULL = "Null (tombstone)";
 const SCHEMA = "Schema (JSON input)";
@@ -30,19 +30,50 @@ const FORMATS = {
   },
 };
 
-const schemaFields = (topic, what) =>
-  columns(
-    field(`Subject of the ${what}`, { name: `${what}Subject`, defaultValue: `${topic}-${what}`, required: true }),
-    field(`Version for the ${what}`, { name: `${what}Version`, placeholder: "latest", inputmode: "numeric" }),
-    field(`Protobuf message of the ${what}`, { name: `${what}Message`, placeholder: "the first" }),
-  );
+/** `what` is "key" or "value". The fields follow the type of the subject's latest version. */
+class SchemaFields extends Component {
+  componentDidMount() {
+    this.find(`${this.props.topic}-${this.props.what}`);
+  }
+
+  async find(subject) {
+    this.subject = subject;
+    const { version } = await attempt("GetSchemaVersion", { subject });
+    if (this.subject === subject) this.setState({ type: version?.schema.type });
+  }
+
+  render({ topic, what }, { type }) {
+    const onChange = ({ target }) => this.find(target.value.trim());
+    return [
+      columns(
+        field(`Subject of the ${what}`, {
+          name: `${what}Subject`,
+          defaultValue: `${topic}-${what}`,
+          required: true,
+          onChange,
+        }),
+        field(`Version for the ${what}`, { name: `${what}Version`, placeholder: "latest", inputmode: "numeric" }),
+        (!type || type === "SCHEMA_TYPE_PROTOBUF") &&
+          field(`Protobuf message of the ${what}`, { name: `${what}Message`, placeholder: "the first" }),
+      ),
+      type === "SCHEMA_TYPE_JSON" &&
+        h(
+          "p",
+          { class: "quiet" },
+          withCommands(
+            "A JSON Schema is not evaluated here, so any JSON is accepted. `varve produce --schema` evaluates it.",
+          ),
+        ),
+    ];
+  }
+}
 
 async function withSchema(what, typed) {
   const version = typed[`${what}Version`];
   const request = {
     subject: typed[`${what}Subject`].trim(),
     version: /^\s*(latest)?\s*$/i.test(version) ? 0 : parseWhole("version", version),
-    messageType: typed[`${what}Message`].trim(),
+    messageType: typed[`${what}Message`]?.trim(),
     values: [typed[what]],
   };
   const [{ value, error }] = (await call("EncodeValues", sendable(what, request, "Use varve produce."))).values;
@@ -77,16 +108,8 @@ export const produceRecord = ({ topic, partition = "" }) => ({
     field("Key", { name: "key", placeholder: "no key" }),
     area("Value", { name: "value", rows: 6, disabled: typed.valueFormat === NULL }),
     columns(choice("Key format", "keyFormat", formats()), choice("Value format", "valueFormat", formats(NULL))),
-    typed.keyFormat === SCHEMA && schemaFields(topic, "key"),
-    typed.valueFormat === SCHEMA && schemaFields(topic, "value"),
-    [typed.keyFormat, typed.valueFormat].includes(SCHEMA) &&
-      h(
-        "p",
-        { class: "quiet" },
-        withCommands(
-          "A JSON Schema is not evaluated here, so any JSON is accepted. `varve produce --schema` evaluates it.",
-        ),
-      ),
+    typed.keyFormat === SCHEMA && h(SchemaFields, { topic, what: "key" }),
+    typed.valueFormat === SCHEMA && h(SchemaFields, { topic, what: "value" }),
     area("Headers, one NAME=VALUE on each line", { name: "headers", rows: 2 }),
     columns(
       field("Partition", { name: "partition", placeholder: "by key" }),

@@ -16,6 +16,7 @@ import {
   section,
   state,
   table,
+  verbatim,
   why,
 } from "./parts.js";
 import { Component, h } from "./preact.js";
@@ -23,6 +24,8 @@ import { Search } from "./search.js";
 
 const SHOWN_LOCKS = 10;
 const SHOWN_CHARACTERS = 80;
+/** A queue writes shorter reasons, but anybody who may write to the topic can add a record. */
+const REASON_CHARACTERS = 4000;
 const STALLS = {
   QUEUE_STALL_OPENING: "loading its state",
   QUEUE_STALL_LOCK_LIMIT: "stalled at the lock limit",
@@ -33,7 +36,7 @@ const STALLS = {
 const describe = async (queues, skipAge) =>
   queues.length ? (await call("DescribeQueues", { queues, skipAge })).queues : [];
 const records = (name) => (part) => Number(part.records?.[name] ?? 0);
-const WAITING = { "#Locked": "acquired", "#Delayed": "delayed", "#Blocked": "blocked", "#Dead": "dead" };
+const WAITING = { "#Locked": "acquired", "#Delayed": "delayed", "#Blocked": "blocked", "#Dying": "dead" };
 /** The records that the queue has not read yet are ready too. */
 const ready = (part) =>
   part.lag < 0 ? -1 : Math.max(0, part.lag - sum(Object.values(WAITING).map((name) => records(name)(part))));
@@ -59,6 +62,13 @@ function partitionsState(partitions) {
 }
 
 const queueState = (queue) => (queue.error ? state("bad", queue.error.message) : partitionsState(queue.partitions));
+const workers = (queue) =>
+  count(queue.error || queue.partitions.some((part) => part.error) ? -1 : most(queue, "workers", 0));
+
+function waitingLetters({ error, deadLetterTopic, waitingDeadLetters: waiting }) {
+  if (!waiting) return error || deadLetterTopic ? "unknown" : "–";
+  return waiting.count > 0 ? state("bad", `${waiting.shared ? "at most " : ""}${count(waiting.count)}`) : "0";
+}
 
 export async function queuesPage(query) {
   const { queues, errors } = await call("ListQueues");
@@ -70,13 +80,14 @@ export async function queuesPage(query) {
     filterForm("queues", query),
     errors.map(failure),
     rows.length === 0
-      ? nothing("No queue matches the filter.")
+      ? nothing(errors.length > 0 ? "The queues are unknown." : "No queue matches the filter.")
       : table("Queues", await describe(rows, true), {
           Queue: ({ queue }) => link(queue, "queue", { queue }),
           "#Backlog": backlog,
           State: queueState,
-          "#Workers": (queue) => count(most(queue, "workers", 0)),
-          "Dead-letter topic": (queue) => topicLink(queue.deadLetterTopic),
+          "#Workers": workers,
+          "#Dead letters": waitingLetters,
+          "Dead-letter topic": ({ queue }) => topicLink(queues.find((one) => one.queue === queue).deadLetterTopic),
         }),
     pager,
   ];
@@ -104,7 +115,7 @@ function oldestLocks(queue) {
 }
 
 const text = (base64) => (base64 ? decoded(base64).text : "");
-const start = (all) => (all.length > SHOWN_CHARACTERS ? `${all.slice(0, SHOWN_CHARACTERS)}…` : all);
+const start = (all, length = SHOWN_CHARACTERS) => (all.length > length ? `${all.slice(0, length)}…` : all);
 
 function deadLetter(record) {
   // A record that was dead-lettered before also has its earlier headers.
@@ -116,16 +127,20 @@ function deadLetter(record) {
     partition: header("partition"),
     offset: header("offset"),
     deliveries: start(header("attempts")),
-    reason: start(header("message")),
+    reason: start(header("message"), REASON_CHARACTERS),
     value: start(text(record.value)),
     record,
   };
 }
 
-/** Reads the newest page of the dead-letter topic when it appears, and then only on request. */
+/** Reads the newest page of the dead-letter topic, again whenever the number of waiting ones changes, and shows those. */
 class DeadLetters extends Component {
   componentDidMount() {
     this.read();
+  }
+
+  componentDidUpdate(previous) {
+    if (previous.waiting?.count !== this.props.waiting?.count) this.read();
   }
 
   async read() {
@@ -142,7 +157,12 @@ class DeadLetters extends Component {
     }
   }
 
-  render({ topic }, { letters, hasMore, error }) {
+  render({ topic, waiting }, { letters: all, hasMore, error }) {
+    const isWaiting = ({ record }) =>
+      waiting?.positions.some(
+        (at) => at.partition === record.partition && Number(record.offset) >= Number(at.offset),
+      ) ?? true;
+    const letters = all?.filter(isWaiting);
     return [
       h(
         "p",
@@ -154,13 +174,17 @@ class DeadLetters extends Component {
       !letters && !error && quiet("Loading…"),
       letters?.length === 0 &&
         !error &&
-        nothing(hasMore ? `The newest records of ${topic} belong to other queues.` : "There are no dead letters."),
+        nothing(
+          hasMore && waiting?.count !== "0"
+            ? `The newest records of ${topic} belong to other queues.`
+            : "No dead letters are waiting.",
+        ),
       letters?.length > 0 &&
         table("Newest dead letters", letters, {
           Died: (one) => time(one.died),
           Original: (one) => recordLink(start(`${one.topic}:${one.partition}, offset ${one.offset}`), one, one.offset),
           "#Deliveries": (one) => one.deliveries,
-          Reason: (one) => one.reason,
+          Reason: (one) => verbatim(one.reason),
           Value: ({ value, record: { decoded } }) => [
             start(decoded?.value.json || value),
             " ",
@@ -185,9 +209,10 @@ export async function queuePage(query) {
       State: queueState(queue),
       Backlog: backlog(queue),
       Oldest: duration(most(queue, "oldestAgeMs", -1)),
-      Workers: count(most(queue, "workers", 0)),
+      Workers: workers(queue),
       Ready: total(queue, ready),
       ...Object.fromEntries(waiting.map(([heading, name]) => [heading.slice(1), total(queue, records(name))])),
+      "Dead letters": waitingLetters(queue),
       "Dead-letter topic": topicLink(topic),
     }),
     why(explained),
@@ -205,6 +230,14 @@ export async function queuePage(query) {
     ),
     oldestLocks(queue),
     topic &&
-      section("Newest dead letters", h(DeadLetters, { key: `${topic} ${queue.queue}`, topic, queue: queue.queue })),
+      section(
+        "Newest dead letters",
+        h(DeadLetters, {
+          key: `${topic} ${queue.queue}`,
+          topic,
+          queue: queue.queue,
+          waiting: queue.waitingDeadLetters,
+        }),
+      ),
   ];
 }

@@ -11,7 +11,7 @@ import { PAGE_SIZES, Search } from "./search.js";
 import { Tail } from "./tail.js";
 
 const SHOWN_ERRORS = 5;
-const MORE_FILTERS = ["key", "headerContains", "partition", "matchCase", "uncommitted", "stored"];
+const MORE_FILTERS = ["key", "until", "headerContains", "partition", "matchCase", "uncommitted", "stored"];
 const STARTS = { newest: "the newest", oldest: "the oldest", offset: "an offset", time: "a time" };
 
 function alerts(errors) {
@@ -24,15 +24,33 @@ const scanned = (reader) => `Scanned ${plural(reader.scannedRecords, "record")} 
 const downloadShown = (topic, records) =>
   records.length > 0 && button("Download shown", () => save(`${topic}.jsonl`, jsonLines(records)));
 
+/** The search that the user has left last. The entry in the browser's history has its `id`, so that Back returns to it. */
+let left = null;
+
+export function forgetSearch() {
+  left = null;
+}
+
 class SearchResults extends Component {
-  state = { records: [], isBusy: true };
+  /** `back` is the number of pages by which the user has gone back. */
+  state = { records: [], isBusy: true, back: 0 };
 
   componentDidMount() {
+    if (left && left.id === history.state?.search) {
+      const { id, search, back, top } = left;
+      Object.assign(this, { id, search });
+      this.setState({ records: search.found, isBusy: false, back }, () => scrollTo({ top }));
+      return;
+    }
+    this.id = Math.random();
+    history.replaceState({ search: this.id }, "");
     this.next();
   }
 
   componentWillUnmount() {
-    this.run.abort();
+    this.run?.abort();
+    left = this.search &&
+      !this.state.isBusy && { id: this.id, search: this.search, back: this.state.back, top: scrollY };
   }
 
   async next() {
@@ -48,10 +66,12 @@ class SearchResults extends Component {
     this.setState({ isBusy: false });
   }
 
-  render({ query }, { records, isBusy, error }) {
+  render({ query }, { records: newest, isBusy, error, back }) {
     const { search } = this;
+    const records = back > 0 ? search.earlier.at(-back).records : newest;
+    const forward = () => (back > 0 ? this.setState({ back: back - 1 }) : this.next());
     const errors = [error, search?.setback, ...(search?.errors ?? [])].filter(Boolean);
-    const hasMore = search?.hasMore ?? true;
+    const hasMore = back > 0 || (search?.hasMore ?? true);
     const found = records.length > 0 ? plural(records.length, "record") : "No records";
     const ending = errors.length > 0 ? "some partitions could not be read" : "no more results";
     return [
@@ -60,7 +80,8 @@ class SearchResults extends Component {
         h(
           "div",
           { class: "row" },
-          hasMore && button(isBusy ? "Stop" : "Continue", () => (isBusy ? this.run.abort() : this.next())),
+          hasMore && button(isBusy ? "Stop" : "Continue", () => (isBusy ? this.run.abort() : forward())),
+          !isBusy && back < search?.earlier.length && button("Previous page", () => this.setState({ back: back + 1 })),
           h(
             "span",
             { role: "status" },
@@ -71,7 +92,7 @@ class SearchResults extends Component {
             "span",
             { class: "tools downloads" },
             downloadShown(query.topic, records),
-            (hasMore || records.length > 0) && h(DownloadAll, { query, position: search?.position }),
+            (hasMore || records.length > 0) && h(DownloadAll, { query, bounds: search?.bounds }),
           ),
         ),
       h(RecordTable, { records, query }),
@@ -151,7 +172,9 @@ class Records extends Component {
   /** A search from the newest record shows the one that the user has just produced. */
   onProduced = () => {
     const { live, from = "newest" } = this.state.query;
-    if (!live && from === "newest") this.setState({ runs: this.state.runs + 1 });
+    if (live || from !== "newest") return;
+    history.replaceState(null, "");
+    this.setState({ runs: this.state.runs + 1 });
   };
 
   componentDidMount() {
@@ -201,6 +224,7 @@ class Records extends Component {
           { class: "filters" },
           text("Key equals", "key"),
           text("Header contains", "headerContains", { placeholder: "name=value" }),
+          text("Until (UTC)", "until", { placeholder: "the end" }),
           text("Partition", "partition", { placeholder: "all", inputmode: "numeric" }),
           menu(
             "Records per page",

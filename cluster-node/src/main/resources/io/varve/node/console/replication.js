@@ -28,6 +28,8 @@ const MAX_PARTITIONS = 50_000;
 const DESCRIBED_PARTITIONS = 10;
 
 const isMoving = (one) => one.addingReplicas.length + one.removingReplicas.length > 0;
+/** As in the health check, this includes offline partitions. */
+const isUnderReplicated = (one) => one.replicas.some((id) => !one.isr.includes(id) && !one.addingReplicas.includes(id));
 const hasProblem = (one) => one.status !== "ok";
 const SHOW = [
   ["", "all partitions", () => true],
@@ -39,15 +41,16 @@ const SHOW = [
 /** The last listing of each visit to the page, by the visit's query. */
 const listings = new WeakMap();
 
-/** Lists the partitions again only if the metadata has changed. */
-async function listing(query, metadataIndex) {
-  if (listings.get(query)?.metadataIndex !== metadataIndex) {
+/** Lists the partitions again only if the metadata has changed, or is stale, so that probes decide. */
+async function listing(query, metadataIndex, isStale) {
+  const last = listings.get(query);
+  if (last?.metadataIndex !== metadataIndex || isStale || last.isStale) {
     const request = {
       includeInternal: true,
       nodeId: query.node,
       filters: query.show === "problems" ? PROBLEM_FILTERS : [],
     };
-    listings.set(query, { metadataIndex, ...(await listPartitions(request, null, MAX_PARTITIONS)) });
+    listings.set(query, { metadataIndex, isStale, ...(await listPartitions(request, null, MAX_PARTITIONS)) });
   }
   return listings.get(query);
 }
@@ -155,7 +158,7 @@ function totals(matching) {
   };
   return facts({
     Partitions: total(() => true),
-    "Under-replicated": total((one) => one.status.startsWith("under-"), "warn"),
+    "Under-replicated": total(isUnderReplicated, "warn"),
     Offline: total((one) => one.status === "offline", "bad"),
     Moving: total(isMoving),
   });
@@ -171,15 +174,16 @@ export const replicationViews = (current) =>
     current,
   );
 
-export async function replicationPage(query) {
+export async function replicationPage(query, probed) {
   // Unlike ListNodes, this needs no permission on the cluster.
   const { nodes, metadataIndex } = (await call("GetMetadata")).metadata;
-  const listed = await listing(query, metadataIndex);
+  const listed = await listing(query, metadataIndex, Boolean(probed.staleMetadata));
   const [, , isShown] = SHOW.find(([value]) => value === query.show) ?? SHOW[0];
   const matching = listed.partitions.filter((one) => matches(one.topic, query) && isShown(one));
   const isHidden = (one) => one.internal && !query.internal;
   const partitions = matching.filter((one) => !isHidden(one));
   const alive = new Set(nodes.filter((node) => !node.fenced).map((node) => node.id));
+  for (const node of probed.nodes ?? []) if (node.status === "NODE_STATUS_FENCED") alive.delete(node.id);
   return [
     replicationViews("Map"),
     filters(query, nodes),

@@ -31,8 +31,12 @@ function describe(results) {
       results.reduce((all, one) => all + Math.max(0, sign * step(one)), 0),
       "record",
     );
+  const unread = results.filter((one) => one.oldOffset < 0).length;
   return [
-    h("p", null, `From its committed offsets, the group will repeat ${total(-1)} and skip ${total(1)}.`),
+    unread < results.length &&
+      h("p", null, `From its committed offsets, the group will repeat ${total(-1)} and skip ${total(1)}.`),
+    unread > 0 &&
+      h("p", null, `In ${counted(unread, "partition")} without a committed offset, it will begin at the new offset.`),
     table("New offsets", results.slice(0, SHOWN_ROWS), {
       Partition: (one) => `${one.topic}:${one.partition}`,
       "#Current": (one) => (one.oldOffset < 0 ? "none" : count(one.oldOffset)),

@@ -10,8 +10,13 @@ const SCAN_BYTES = 1 << 30;
 /** The intended size of a backward step, which is lost if the search stops before its end. */
 const STEP_BYTES = 16 << 20;
 
-const startOf = ({ from, at = "" }) =>
-  from === "time" ? { timestampMs: Math.max(0, parseTime(at)) } : { beginning: true };
+/** The number of earlier pages that a search keeps, and their size. */
+const KEPT = { pages: 20, bytes: 2 * LIST_BYTES };
+
+const boundsOf = ({ from, at = "", until = "" }) => ({
+  start: from === "time" ? { timestampMs: Math.max(0, parseTime(at)) } : { beginning: true },
+  end: until.trim() && { timestampMs: Math.max(0, parseTime(until)) },
+});
 
 /** What is left of a partition: the offsets from `start` to before `end`, and what was read and not shown. */
 class Cursor {
@@ -44,21 +49,25 @@ export class Search {
   /** The records of the current page. */
   found = [];
   foundBytes = 0;
+  /** The pages before the current one, the oldest first. */
+  earlier = [];
 
-  /** With the `position` of an earlier search, a relative time means the same moment as it did then. */
-  static async open(query, signal, position = startOf(query)) {
+  /** With the `bounds` of an earlier search, a relative time means the same moment as it did then. */
+  static async open(query, signal, bounds = boundsOf(query)) {
     const { from = "newest", at = "", limit } = query;
     const reader = new Reader(query);
     const pageSize = PAGE_SIZES.find((size) => size === Number(limit)) ?? PAGE_SIZES[0];
-    const search = Object.assign(new Search(), { reader, position, pageSize, isBackwards: from === "newest" });
+    const search = Object.assign(new Search(), { reader, bounds, pageSize, isBackwards: from === "newest" });
     const least = from === "offset" ? parseWhole("offset", at) : 0;
     const partitions = await reader.partitions(signal);
-    const starts = await reader.offsets(partitions, position, signal);
+    const starts = await reader.offsets(partitions, bounds.start, signal);
     const ends = await reader.offsets(partitions, { end: true }, signal);
+    const limits = bounds.end ? await reader.offsets(partitions, bounds.end, signal) : ends;
     for (const [i, partition] of partitions.entries()) {
-      const error = starts[i].error ?? ends[i].error;
+      const error = starts[i].error ?? ends[i].error ?? limits[i].error;
+      const end = Math.min(ends[i].offset, limits[i].offset);
       if (error) search.errors.push(error);
-      else search.cursors.push(new Cursor(partition, Math.max(least, starts[i].offset), ends[i].offset));
+      else search.cursors.push(new Cursor(partition, Math.max(least, starts[i].offset), end));
     }
     return search;
   }
@@ -78,7 +87,7 @@ export class Search {
 
   /** Returns the next page, or more of a page that ended early. `progress` receives the records found so far. */
   async page(progress, signal) {
-    if (this.isFull) Object.assign(this, { found: [], foundBytes: 0 });
+    if (this.isFull) this.turnPage();
     this.setback = null;
     const scanLimit = this.reader.scannedBytes + SCAN_BYTES;
     const mayRead = () => !signal?.aborted && !this.setback && this.reader.scannedBytes < scanLimit;
@@ -91,6 +100,13 @@ export class Search {
       this.merge();
     }
     return this.found;
+  }
+
+  turnPage() {
+    this.earlier.push({ records: this.found, bytes: this.foundBytes });
+    while (this.earlier.length > KEPT.pages || sum(this.earlier.map((page) => page.bytes)) > KEPT.bytes)
+      this.earlier.shift();
+    Object.assign(this, { found: [], foundBytes: 0 });
   }
 
   /** Merges by time. Matches do not wait for a partition that may have none at all. */
@@ -137,7 +153,7 @@ export class Search {
     try {
       const read = await this.reader.read(partition, start, end, signal);
       // Timestamps need not be in order, so older records can follow the first match.
-      const { timestampMs = -Infinity } = this.position;
+      const { timestampMs = -Infinity } = this.bounds.start;
       return { ...read, records: read.records.filter((record) => record.timestampMs >= timestampMs) };
     } catch (error) {
       const batchEnd = Number(error.metadata?.batchEndOffset ?? 0);

@@ -150,7 +150,8 @@ async function groupsTab(query) {
         `Only the first ${count(GROUP_SCAN.groups)} of ${plural(scan.total, "group")} were checked.`,
       ),
     groups.length === 0
-      ? nothing("No consumer group that you may see reads this topic. Start one:", `varve consume ${topic} -g my-group`)
+      ? !scan.error &&
+        nothing("No consumer group that you may see reads this topic. Start one:", `varve consume ${topic} -g my-group`)
       : table(
           "Groups",
           groups,
@@ -159,7 +160,7 @@ async function groupsTab(query) {
             "#Lag in this topic": lag,
             State: groupState,
             "#Max time lag": longestWait,
-            "#Members": (one) => count(one.members.length),
+            "#Members": (one) => count(one.error ? -1 : one.members.length),
           },
           "stacked",
         ),

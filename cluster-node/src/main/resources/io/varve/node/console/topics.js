@@ -47,6 +47,8 @@ export const totalSize = ({ tiered, partitions }) =>
 export const size = (topic) => [totalSize(topic), topic.tiered && quiet(` (${localSize(topic.partitions)} local)`)];
 
 function topicState({ partitions }) {
+  const offline = partitions.filter((one) => !one.leader).length;
+  if (offline) return state("bad", `${offline} of ${partitions.length} offline`);
   const ailing = partitions.filter((one) => one.status !== "ok").length;
   return ailing ? state("warn", `${ailing} of ${partitions.length} not ok`) : state("good", "ok");
 }

@@ -25,13 +25,14 @@ export async function transactionsPage(query) {
   const other = query.all
     ? link("Show only open transactions", "transactions")
     : link("Show all transactional ids", "transactions", { all: 1 });
+  const what = query.all ? "transactional ids" : "open transactions";
   const { rows, pager } = paged(transactions, "transactions", query);
   return [
     h("p", null, other),
     errors.map(failure),
     nextPageToken && h("p", { class: "warn" }, `Only the first ${count(transactions.length)} ids are shown.`),
     rows.length === 0
-      ? nothing(`There are no ${query.all ? "transactional ids" : "open transactions"} that you may see.`)
+      ? nothing(errors.length > 0 ? `The ${what} are unknown.` : `There are no ${what} that you may see.`)
       : table("Transactions", rows, {
           "Transactional id": ({ transactionalId: id }) => link(id, "transaction", { id }),
           State: transactionState,

@@ -210,7 +210,8 @@ class ConsoleActionsIT {
             worker.receive(1, WAIT).get(0).reject("late").join();
             awaitDeadLetters(2);
             browser.type("mailers").click("Redrive").sees("Redrove 1 dead letter");
-            browser.click("Read again").sees("mails:0, offset 0 1 bounced record", "mails:0, offset 1 1 late record");
+            assertThat(browser.sees("Dead letters ✖ 1", "mails:0, offset 1 1 late record"))
+                    .doesNotContain("bounced");
 
             worker.receive(1, WAIT).get(0).reject("again").join();
             awaitDeadLetters(3);

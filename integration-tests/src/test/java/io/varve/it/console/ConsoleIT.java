@@ -100,9 +100,32 @@ class ConsoleIT {
                 browser.click("Replication").sees("orders:0", "✖ down ▲ under-replicated");
                 browser.looksRight("replication-dead-node");
             }
-            nodes.kill(1);
-            browser.sees("This node is not responding", "Showing data from");
+            agreesWithHealthWithoutAQuorum(browser, nodes);
         }
+    }
+
+    private static void agreesWithHealthWithoutAQuorum(Browser browser, VarveServer nodes) throws IOException {
+        nodes.kill(2);
+        String cluster = browser.click("Cluster").sees("Stale metadata", "1 of 3", "Show all partitions with problems");
+        assertThat(cluster).containsPattern("Leader Replicas In sync \\w+:\\d ✖ offline none");
+        browser.looksRight("no-quorum");
+        Matcher offline = Pattern.compile("Offline (\\d+)").matcher(cluster);
+        assertThat(offline.find()).isTrue();
+
+        Matcher mapped = Pattern.compile("Offline ✖ (\\d+) \\+ (\\d+) internal")
+                .matcher(browser.click("Replication").sees("✖ down ✖ down ✖ offline", " internal Moving"));
+        assertThat(mapped.find()).isTrue();
+        assertThat(Integer.parseInt(mapped.group(1)) + Integer.parseInt(mapped.group(2)))
+                .hasToString(offline.group(1));
+        browser.click("Topics").sees(" of 6 offline");
+        assertThat(browser.click("Queues").sees("packers", "unknown")).doesNotContain(" none");
+
+        browser.click("Cluster").sees("unhealthy");
+        nodes.kill(1);
+        browser.sees("This node is not responding", "Showing data from", "Health unknown Nodes alive unknown");
+        browser.looksRight("own-node-dead");
+        assertThat(browser.script("return document.querySelector('[role=alert] a').href"))
+                .contains(":" + nodes.http(2).getPort() + "/#cluster");
     }
 
     /** Test nodes listen only on loopback, so the notices are added to the node's response. */
@@ -180,6 +203,13 @@ class ConsoleIT {
                     .isEqualTo(IntStream.range(0, 50).mapToObj(i -> 2999 - i).toList());
             assertThat(numbers(browser.press("Continue").sees("#2900", "50 records")))
                     .isEqualTo(IntStream.range(50, 100).mapToObj(i -> 2999 - i).toList());
+            assertThat(numbers(browser.click("Previous page").sees("#2999"))).hasSize(50);
+            browser.click("Continue").sees("#2900");
+            browser.click("Cluster").sees("Health");
+            browser.script("history.back()");
+            assertThat(numbers(browser.sees("#2900")))
+                    .as("Back keeps the place")
+                    .hasSize(50);
             assertThat(numbers(browser.click("More filters")
                             .click("key")
                             .type("k42\n")
@@ -196,6 +226,9 @@ class ConsoleIT {
             assertThat(numbers(browser.open(records + "&from=time&at=2026-01-31+12:49:56")
                             .sees("4 records; no more results")))
                     .containsExactly(2996, 2997, 2998, 2999);
+            assertThat(numbers(
+                            browser.open(records + "&until=2026-01-31+12:00:03").sees("3 records; no more results")))
+                    .containsExactly(2, 1, 0);
             browser.open(records + "&from=oldest&key=" + URLEncoder.encode(MARKUP, UTF_8))
                     .sees("1 record; no more results", MARKUP + " " + MARKUP + "#7 " + MARKUP + "=" + MARKUP);
             assertThat(browser.script("return document.querySelectorAll('main img, main b').length"))
@@ -209,19 +242,30 @@ class ConsoleIT {
                     .deleteRecords(Map.of(TopicPartition.of("t", 0), 999L))
                     .join();
             browser.press("Continue").sees("#2997", "no more results");
+            fitsTheLongestTopicName(browser, nodes);
             browser.open(records + "ypo").sees("there is no topic typo");
-            for (String time : List.of(
-                    "@2026-01-31T12:00:00Z",
-                    " 2026-01-31 12:00:00.000 UTC",
-                    "2026-01-31t13:00+01:00",
-                    "2026-01-31 07:00:00,0 -0500")) {
-                assertThat(browser.script(
-                                "return import('/console/format.js').then(it => String(it.parseTime(arguments[0])))",
-                                time))
-                        .as(time)
-                        .isEqualTo("" + noon);
-            }
+            parsesTimes(browser, noon);
         }
+    }
+
+    private static void parsesTimes(Browser browser, long noon) {
+        for (String time : List.of(
+                "@2026-01-31T12:00:00Z",
+                " 2026-01-31 12:00:00.000 UTC",
+                "2026-01-31t13:00+01:00",
+                "2026-01-31 07:00:00,0 -0500")) {
+            assertThat(browser.script(
+                            "return import('/console/format.js').then(it => String(it.parseTime(arguments[0])))", time))
+                    .as(time)
+                    .isEqualTo("" + noon);
+        }
+    }
+
+    private static void fitsTheLongestTopicName(Browser browser, VarveServer nodes) {
+        String longest = "n".repeat(249);
+        nodes.client().admin().createTopic(NewTopic.of(longest, 1)).join();
+        browser.click("Topics").sees(longest);
+        browser.until("document.querySelector('tbody th').offsetWidth < 500");
     }
 
     @Test
@@ -239,18 +283,18 @@ class ConsoleIT {
         }
         Duration wait = Duration.ofSeconds(90);
         try (Browser browser = new Browser()) {
-            browser.open(nodes.http(1) + "#queues").sees("mailers 4 ▲ no workers 0 dlq.mailers");
+            browser.open(nodes.http(1) + "#queues").sees("mailers 4 ▲ no workers 0 0 dlq.mailers");
             // It ends with the client.
             var worker = client.queueConsumer().group("mailers").topics("mails").build();
             worker.receive(1, wait).get(0).reject("why " + MARKUP).join();
             worker.receive(1, wait).get(0).retryAfter(Duration.ofHours(1)).join();
             assertThat(worker.receive(1, wait)).hasSize(1);
-            browser.sees("mailers 3 ▲ stalled at the lock limit 1");
+            browser.sees("mailers 3 ▲ stalled at the lock limit 1 ✖ 1");
             browser.looksRight("queues");
 
             browser.press("mailers")
                     .sees(
-                            "Workers 1 Ready 1 Locked 1 Delayed 1 Blocked 0 Dead 0",
+                            "Workers 1 Ready 1 Locked 1 Delayed 1 Blocked 0 Dying 0 Dead letters ✖ 1",
                             "Expires in mails:0 2 1",
                             "mails:0, offset 0 1 why " + MARKUP + " " + MARKUP);
 

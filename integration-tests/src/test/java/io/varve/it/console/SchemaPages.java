@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import org.openqa.selenium.Keys;
 
 /** The steps of {@link ConsoleActionsIT} that use the schema registry. */
 record SchemaPages(Browser browser, VarveServer nodes) {
@@ -25,7 +26,8 @@ record SchemaPages(Browser browser, VarveServer nodes) {
 
     void evolveASubject() throws IOException {
         open("schemas").click("Register schema").click("subject").type(SUBJECT);
-        paste("text", "{").click("Check").sees("✖");
+        paste("text", "{").type(Keys.ESCAPE.toString()).sees("Escape does not discard your text");
+        browser.click("Check").sees("✖");
         paste("text", PARCEL.formatted(""))
                 .click("Check")
                 .click("Register")
@@ -97,7 +99,10 @@ record SchemaPages(Browser browser, VarveServer nodes) {
         open("records?topic=parcels&live=on").sees("● Live");
         register("parcels-value", PARCEL.formatted(""));
         browser.click("Produce record");
-        paste("value", "{\"id\":1}").type("\t\tS").sees("A JSON Schema is not evaluated");
+        paste("value", "{\"id\":1}").type("\t\tS");
+        browser.until(
+                "document.querySelector('[name=valueSubject]') && !document.querySelector('[name=valueMessage]')");
+        assertThat(browser.sees("Subject of the value")).doesNotContain("JSON Schema");
         browser.click("Produce").sees("The value cannot be encoded", "note");
         looksRight("produce-schema");
         paste("value", VALUE).click("Produce").sees("Produced to parcels:0");

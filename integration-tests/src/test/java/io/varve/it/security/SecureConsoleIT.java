@@ -43,8 +43,9 @@ class SecureConsoleIT {
             browser.open(console).sees("Password");
             browser.looksRight("login");
             browser.type("ann\twrong\n").sees("wrong name or password");
-            browser.type("\t" + SecureNode.PASSWORD + "\n").sees("User:ann", "not authorized to describe the cluster");
-            assertThat(browser.press("Topics").sees("prices")).doesNotContain("salaries");
+            browser.type("\t" + SecureNode.PASSWORD + "\n");
+            assertThat(browser.sees("User:ann", "prices")).doesNotContain("salaries");
+            browser.press("Cluster").sees("not authorized to describe the cluster");
             browser.press("MQTT").sees("User:ann may not describe the cluster", "varve acl allow ann describe cluster");
             explainsMissingPermissions(browser, console);
             browser.open(console + "/#records?topic=ann").sees("inside ann");
@@ -57,10 +58,11 @@ class SecureConsoleIT {
                     .doesNotContain(SecureNode.CANARY, "Basic");
             await().untilAsserted(() -> assertThat(node.log()).containsPattern("\"refused\".*User:ann.*prices"));
 
-            browser.open(console + "/#topic?topic=prices&tab=details").sees("Topic prices", "Throughput");
-            browser.click("Delete topic")
-                    .type("prices\n")
-                    .sees("User:ann may not delete topic prices", "varve acl allow ann delete topic:prices");
+            assertThat(browser.open(console + "/#topic?topic=prices&tab=details")
+                            .sees("Topic prices", "Throughput"))
+                    .doesNotContain("Delete topic", "Produce record");
+            browser.click("Topics").click("Create topic").sees("retention.ms");
+            browser.click("name").type("other\n").sees("User:ann may not create topic other");
             browser.looksRight("action-denied");
             browser.open(console + "/#topic?topic=ann").sees("Topic ann", "inside ann");
             // Closing the node checks that the value is in no log.
@@ -70,7 +72,7 @@ class SecureConsoleIT {
                     .click("Produce")
                     .sees("Produced to ann:0");
             await().untilAsserted(() -> assertThat(node.log())
-                    .containsPattern("\"refused\".*User:ann.*DeleteTopics.*prices")
+                    .containsPattern("\"refused\".*User:ann.*CreateTopics.*other")
                     .containsPattern("\"console-action\".*User:ann.*Append.*topic:ann.*OK"));
 
             node.password("ann", "another " + SecureNode.PASSWORD);
