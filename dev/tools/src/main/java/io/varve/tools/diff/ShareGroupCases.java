@@ -82,10 +82,10 @@ final class ShareGroupCases extends ShareCases {
             say("share heartbeat joins without topics", () -> ask(group, joining));
             say("share describe", () -> ask(group, describe(group)));
             say("share group is joined by a consumer", () -> ask(group, GroupCases.join(group, "", "range")));
-            say("share group is deleted with a member", () -> ask(group, deleteGroup(group)));
+            say("share group is deleted with a member", () -> deleteGroup(group));
             a.leave();
             say("share describe after leaving", () -> ask(group, describe(group)));
-            say("share group is deleted", () -> ask(group, deleteGroup(group)));
+            say("share group is deleted", () -> deleteGroup(group));
             say("share describe after deleting", () -> ask(group, describe(group)));
             say("share offsets after deleting the group", () -> ask(group, offsets(group, null)));
         }
@@ -136,8 +136,8 @@ final class ShareGroupCases extends ShareCases {
         return new ShareGroupDescribeRequestData().setGroupIds(List.of(group));
     }
 
-    private static ApiMessage deleteGroup(String group) {
-        return new DeleteGroupsRequestData().setGroupsNames(List.of(group));
+    private String deleteGroup(String group) throws Exception {
+        return wire.askCoordinator(group, 2, new DeleteGroupsRequestData().setGroupsNames(List.of(group)));
     }
 
     /** A null topic asks for all. */
