@@ -8,7 +8,9 @@ import java.util.function.Function;
  * The result of folding the events of each key, such as the aggregates of event sourcing. Create one with {@link VarveClient#fold}. A tombstone
  * removes its key.
  *
+ * @param <K> the type of the keys
  * @param <E> the type of the events
+ * @param <S> the type of the states
  */
 public interface FoldedTable<K, E, S> extends KeyedState<K, S> {
     /**
