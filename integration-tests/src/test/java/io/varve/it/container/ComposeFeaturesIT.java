@@ -90,7 +90,7 @@ class ComposeFeaturesIT {
     void shouldChangeNothingIfOneFeatureIsUnknown() {
         assertThatIOException()
                 .isThrownBy(() -> features("add", "mqtt", "tls"))
-                .withMessageContaining("'tls' is not a feature; choose from secure, mqtt");
+                .withMessageContaining("'tls' is not a feature; choose from secure, http, mqtt");
         assertThat(env()).doesNotExist();
     }
 
