@@ -62,7 +62,7 @@ services:
       <<: *environment
       VARVE_NODE_NODE_ID: 1
       VARVE_NODE_PEER_ADVERTISED: varve-1:7172
-      VARVE_NODE_CONSOLE_ADVERTISED: localhost:${VARVE_HTTP_PORT_1:-7180}
+      VARVE_CONSOLE_ADVERTISED: localhost:${VARVE_HTTP_PORT_1:-7180}
       VARVE_NODE_LISTENERS: >-
         host=0.0.0.0:7171@localhost:${VARVE_PORT_1:-7171},network=0.0.0.0:9171@varve-1:9171,
         kafka:kafka=0.0.0.0:9092@localhost:${VARVE_KAFKA_PORT_1:-9092},kafka-network:kafka=0.0.0.0:9094@varve-1:9094
@@ -79,7 +79,7 @@ services:
       <<: *environment
       VARVE_NODE_NODE_ID: 2
       VARVE_NODE_PEER_ADVERTISED: varve-2:7172
-      VARVE_NODE_CONSOLE_ADVERTISED: localhost:${VARVE_HTTP_PORT_2:-7280}
+      VARVE_CONSOLE_ADVERTISED: localhost:${VARVE_HTTP_PORT_2:-7280}
       VARVE_NODE_LISTENERS: >-
         host=0.0.0.0:7171@localhost:${VARVE_PORT_2:-7271},network=0.0.0.0:9171@varve-2:9171,
         kafka:kafka=0.0.0.0:9092@localhost:${VARVE_KAFKA_PORT_2:-9192},kafka-network:kafka=0.0.0.0:9094@varve-2:9094
@@ -96,7 +96,7 @@ services:
       <<: *environment
       VARVE_NODE_NODE_ID: 3
       VARVE_NODE_PEER_ADVERTISED: varve-3:7172
-      VARVE_NODE_CONSOLE_ADVERTISED: localhost:${VARVE_HTTP_PORT_3:-7380}
+      VARVE_CONSOLE_ADVERTISED: localhost:${VARVE_HTTP_PORT_3:-7380}
       VARVE_NODE_LISTENERS: >-
         host=0.0.0.0:7171@localhost:${VARVE_PORT_3:-7371},network=0.0.0.0:9171@varve-3:9171,
         kafka:kafka=0.0.0.0:9092@localhost:${VARVE_KAFKA_PORT_3:-9292},kafka-network:kafka=0.0.0.0:9094@varve-3:9094
@@ -114,7 +114,7 @@ services:
       <<: *environment
       VARVE_NODE_NODE_ID: 4
       VARVE_NODE_PEER_ADVERTISED: varve-4:7172
-      VARVE_NODE_CONSOLE_ADVERTISED: localhost:${VARVE_HTTP_PORT_4:-7480}
+      VARVE_CONSOLE_ADVERTISED: localhost:${VARVE_HTTP_PORT_4:-7480}
       VARVE_NODE_LISTENERS: >-
         host=0.0.0.0:7171@localhost:${VARVE_PORT_4:-7471},network=0.0.0.0:9171@varve-4:9171,
         kafka:kafka=0.0.0.0:9092@localhost:${VARVE_KAFKA_PORT_4:-9392},kafka-network:kafka=0.0.0.0:9094@varve-4:9094
