@@ -62,7 +62,7 @@ class SecureConsoleIT {
                             .sees("Topic prices", "Throughput"))
                     .doesNotContain("Delete topic", "Produce record");
             browser.click("Topics").click("Create topic").sees("retention.ms");
-            browser.click("name").type("other\n").sees("User:ann may not create topic other");
+            browser.type("other\n").sees("User:ann may not create topic other");
             browser.looksRight("action-denied");
             browser.open(console + "/#topic?topic=ann").sees("Topic ann", "inside ann");
             // Closing the node checks that the value is in no log.
