@@ -97,6 +97,7 @@ public final class DemoCommand extends Subcommand {
 
     private void interrupt(AtomicBoolean interrupted, TemporaryCluster cluster, DemoRun run) {
         interrupted.set(true);
+        run.abandonSends();
         cluster.close();
         keepLedger(run, cluster);
     }

@@ -17,6 +17,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** Runs the steps of the demo. Confined to one thread; the producer and each reader have their own threads. */
 final class DemoRun {
@@ -46,6 +47,7 @@ final class DemoRun {
     private final Pauses pauses = new Pauses(PARTITIONS);
     private final ReadingGroup read;
     private final AtomicBoolean ledgerWritten = new AtomicBoolean();
+    private volatile @Nullable Load running; // volatile: a shutdown hook reads it
     private double startSeconds;
 
     DemoRun(Console console, TemporaryCluster cluster, int records) {
@@ -73,6 +75,14 @@ final class DemoRun {
             return new Verdict(ledger, pauses, startSeconds, read.compare(ledger), found).print(console);
         } finally {
             display.clear();
+        }
+    }
+
+    /** Any thread may call this. */
+    void abandonSends() {
+        Load load = running;
+        if (load != null) {
+            load.abandon();
         }
     }
 
@@ -110,6 +120,7 @@ final class DemoRun {
                             Units.grouped(ledger.records()),
                             Units.grouped(Math.max(1, Math.round(perSecond)))));
             Load load = new Load(() -> Load.producer(client), TOPIC, values, perSecond, ledger, pauses);
+            running = load;
             read.start(TOPIC);
             Thread.ofPlatform().daemon().name("demo-load").start(load);
             killAndRestart(load);

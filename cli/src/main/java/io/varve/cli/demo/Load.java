@@ -31,6 +31,7 @@ final class Load implements Runnable {
     private final Pauses pauses;
     private final CountDownLatch secondHalf = new CountDownLatch(1);
     private volatile boolean ended;
+    private volatile @Nullable Producer<byte[], byte[]> open; // volatile: a shutdown hook reads it
 
     Load(
             Supplier<Producer<byte[], byte[]>> producers,
@@ -60,6 +61,18 @@ final class Load implements Runnable {
         secondHalf.countDown();
     }
 
+    /** Fails the pending sends. The JVM would otherwise wait for their delivery timeout before it exits. */
+    void abandon() {
+        Producer<byte[], byte[]> producer = open;
+        try {
+            if (producer != null) {
+                producer.close(Duration.ZERO);
+            }
+        } catch (VarveException e) {
+            ledger.failed(e);
+        }
+    }
+
     /** Returns whether the producer has finished or failed. */
     boolean hasEnded() {
         return ended;
@@ -68,6 +81,7 @@ final class Load implements Runnable {
     @Override
     public void run() {
         try (Producer<byte[], byte[]> producer = producers.get()) {
+            open = producer;
             int half = Math.max(1, ledger.records() / 2);
             send(producer, 0, half);
             secondHalf.await();

@@ -63,7 +63,7 @@ class DemoIT {
     @Test
     void shouldLeaveNothingBehindWhenItIsInterrupted() throws Exception {
         begin("--records", "600");
-        String sending = "sending 600 records";
+        String sending = "acknowledged";
         Pauses.until(
                 Duration.ofSeconds(LIMIT_SECONDS),
                 Duration.ofMillis(50),
@@ -75,6 +75,7 @@ class DemoIT {
 
         assertThat(demo.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS)).as(output()).isTrue();
         assertThat(demo.exitValue()).as(output()).isNotZero();
+        assertThat(output()).doesNotContain("exiting with an open Varve producer");
         assertThat(directories()).as(output()).isEmpty();
         assertThat(leftBehind()).isEmpty();
     }
