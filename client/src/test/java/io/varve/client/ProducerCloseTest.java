@@ -60,6 +60,14 @@ class ProducerCloseTest extends NodeFixture {
     }
 
     @Test
+    void shouldEndItsStreamWithoutAReset() {
+        producer.close();
+
+        await().until(() -> !node.endedProduces.isEmpty());
+        assertThat(node.endedProduces).containsExactly("half-closed");
+    }
+
+    @Test
     void shouldThrowAFailureThatOnlyStagesForSuccessWereAttachedTo() {
         Producer<String, String> fresh = producer().build();
         for (var each : List.of(producer, fresh)) {

@@ -101,10 +101,13 @@ final class FakeProduce implements StreamObserver<ProduceBatch> {
     }
 
     @Override
-    public void onError(Throwable t) {}
+    public void onError(Throwable t) {
+        node.endedProduces.add("cancelled");
+    }
 
     @Override
     public void onCompleted() {
+        node.endedProduces.add("half-closed");
         answers.onCompleted();
     }
 }

@@ -13,7 +13,7 @@ import java.time.Duration;
  * @param handshakeTimeout a connection that has not begun to speak HTTP/2 by then is closed
  * @param permitKeepAlive pings that come closer together than this are abuse, and cost the connection
  * @param keepAlive how long a silent connection is left alone before it is asked whether it lives
- * @param maxResetsPerMinute streams that a client may cancel per connection and minute ("rapid reset")
+ * @param maxResetsPerMinute streams that a client may cancel per connection and minute ("rapid reset"); each closed consumer cancels some
  */
 public record ServerSettings(
         int maxInboundMessageBytes,
@@ -53,6 +53,6 @@ public record ServerSettings(
                 Duration.ofSeconds(10),
                 Duration.ofSeconds(5),
                 Duration.ofSeconds(60),
-                1_000);
+                30_000);
     }
 }

@@ -42,6 +42,7 @@ final class ProduceCall extends ClientCall.Listener<ProduceResponse> {
     private final Map<Long, SendAttempt> flights = new HashMap<>();
     private @Nullable ClientCall<ProduceBatch, ProduceResponse> call;
     private long lastNumber;
+    private boolean isFinished;
 
     ProduceCall(
             int node,
@@ -108,8 +109,18 @@ final class ProduceCall extends ClientCall.Listener<ProduceResponse> {
     /** Half-closes the stream. The node ends it after reading all batches. */
     void finish() {
         ClientCall<ProduceBatch, ProduceResponse> open = call;
-        if (open != null) {
+        if (open != null && !isFinished) {
+            isFinished = true;
             open.halfClose();
+        }
+    }
+
+    /** Cancels the stream only if a batch may be in flight, because nodes and proxies close a connection with too many resets. */
+    void close() {
+        if (flights.isEmpty() && acks != Acks.ACKS_NONE) {
+            finish();
+        } else {
+            cancel("the producer is closed");
         }
     }
 

@@ -376,7 +376,7 @@ final class Sender implements ProducerPort, ProduceCall.Events, TopicBuffers.Sen
         core.abort(why);
         long now = System.nanoTime();
         for (ProduceCall stream : List.copyOf(streams.values())) {
-            stream.cancel("the producer is closed");
+            stream.close();
             core.nodeDown(stream.node, stream.lost(), why, now);
         }
         streams.clear();
