@@ -10,27 +10,29 @@ const kafka = new Kafka({ brokers: [process.env.KAFKA_BOOTSTRAP], logLevel: logL
 const client = new confluent.SchemaRegistryClient({ baseURLs: [process.env.REGISTRY_URL] });
 const { VALUE } = confluent.SerdeType;
 
-async function write() {
+async function write(options) {
   const registry = protobuf.createFileRegistry(
     protobuf.fromBinary(FileDescriptorSetSchema, readFileSync("order.binpb")),
   );
   const messages = { protobuf: registry.getMessage("shop.Order"), nested: registry.getMessage("shop.Archive.Entry") };
   // With auto-registration, these two serializers would guess a schema from each value.
   const register = async (subject, schemaType, file) => ({
+    ...options,
     useSchemaId: await client.register(subject, { schemaType, schema: readFileSync(file, "utf8") }),
   });
   const serializers = {
     avro: new confluent.AvroSerializer(client, VALUE, await register("avro-value", "AVRO", "order.avsc")),
     json: new confluent.JsonSerializer(client, VALUE, await register("json-value", "JSON", "order.schema.json")),
-    protobuf: new confluent.ProtobufSerializer(client, VALUE, { autoRegisterSchemas: true, registry }),
-    nested: new confluent.ProtobufSerializer(client, VALUE, { autoRegisterSchemas: true, registry }),
+    protobuf: new confluent.ProtobufSerializer(client, VALUE, { ...options, autoRegisterSchemas: true, registry }),
+    nested: new confluent.ProtobufSerializer(client, VALUE, { ...options, autoRegisterSchemas: true, registry }),
   };
   const producer = kafka.producer();
   await producer.connect();
   for (const [topic, serializer] of Object.entries(serializers)) {
     for (const line of readFileSync("orders.jsonl", "utf8").trim().split("\n")) {
       const value = topic in messages ? protobuf.fromJsonString(messages[topic], line) : JSON.parse(line);
-      await producer.send({ topic, messages: [{ value: await serializer.serialize(topic, value) }] });
+      const headers = {};
+      await producer.send({ topic, messages: [{ value: await serializer.serialize(topic, value, headers), headers }] });
     }
   }
   await producer.disconnect();
@@ -44,7 +46,7 @@ async function read(count) {
     nested: new confluent.ProtobufDeserializer(client, VALUE, {}),
   };
   const topics = Object.keys(deserializers);
-  const consumer = kafka.consumer({ groupId: "javascript", maxWaitTimeInMs: 200 });
+  const consumer = kafka.consumer({ groupId: `javascript-${process.pid}`, maxWaitTimeInMs: 200 });
   const records = [];
   await consumer.subscribe({ topics, fromBeginning: true });
   await new Promise((resolve) =>
@@ -56,7 +58,7 @@ async function read(count) {
   );
   await consumer.disconnect();
   for (const { topic, message } of records) {
-    const value = await deserializers[topic].deserialize(topic, message.value);
+    const value = await deserializers[topic].deserialize(topic, message.value, message.headers);
     console.log(
       topic,
       message.offset,
@@ -65,4 +67,5 @@ async function read(count) {
   }
 }
 
-(process.argv[2] === "write" ? write() : read(Number(process.argv[3]))).then(() => client.close());
+const options = process.env.GUIDS ? { schemaIdSerializer: confluent.HeaderSchemaIdSerializer } : {};
+(process.argv[2] === "write" ? write(options) : read(Number(process.argv[3]))).then(() => client.close());

@@ -42,7 +42,7 @@ def read(count: int) -> None:
     consumer.assign([TopicPartition(topic, 0, 0) for topic in deserializers])
     for record in consumer.consume(count * len(deserializers), 60):
         topic = record.topic()
-        value = deserializers[topic](record.value(), SerializationContext(topic, MessageField.VALUE))
+        value = deserializers[topic](record.value(), SerializationContext(topic, MessageField.VALUE, record.headers()))
         print(topic, record.offset(), json.dumps(json_format.MessageToDict(value) if topic in MESSAGES else value))
     consumer.close()
 

@@ -2,6 +2,7 @@
 package io.varve.client;
 
 import java.util.List;
+import java.util.UUID;
 
 /**
  * The schema registry of a cluster, from {@link VarveClient#schemaRegistry}. Most applications only pass it to {@link SchemaSerdes}. A method
@@ -37,6 +38,11 @@ public interface SchemaRegistry {
     default Definition schema(int id, String subject) {
         return schema(id);
     }
+
+    /**
+     * Returns the id of the schema that has a GUID, which a record may carry in a header. It fails as {@link #schema(int, String)} does.
+     */
+    int id(UUID guid, String subject);
 
     /** The language of a schema. */
     enum Type {

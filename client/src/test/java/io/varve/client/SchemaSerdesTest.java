@@ -9,11 +9,14 @@ import com.google.protobuf.Timestamp;
 import io.varve.client.errors.SchemaRegistryUnavailableException;
 import io.varve.client.errors.SerializationException;
 import io.varve.client.internal.Errors;
+import io.varve.client.internal.messages.SchemaHeaders;
+import io.varve.client.internal.schema.SchemaSerde;
 import io.varve.proto.v1.SchemaVersion;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import org.apache.avro.Schema;
 import org.apache.avro.SchemaBuilder;
 import org.apache.avro.generic.GenericContainer;
@@ -43,6 +46,21 @@ class SchemaSerdesTest {
         roundTrip(serde, order, "000000000106");
 
         assertThat(registry.calls).containsExactly("register t-value", "schema 1");
+    }
+
+    @Test
+    void aGuidInAHeaderIsLookedUpOnceAndOnlyBySerdesWithSchemas() {
+        Serde<GenericRecord> serde = serdes.avro(GenericRecord.class);
+        serde.serialize("t", order);
+        var headers = List.of(new Header(SchemaHeaders.VALUE, hex("01" + "00".repeat(15) + "01")));
+
+        for (int i = 0; i < 2; i++) {
+            assertThat(SchemaSerde.deserialize(serde, "t", hex("06"), headers, SchemaHeaders.VALUE))
+                    .isEqualTo(order);
+        }
+        assertThat(SchemaSerde.deserialize(Serde.bytes(), "t", hex("06"), headers, SchemaHeaders.VALUE))
+                .isEqualTo(hex("06"));
+        assertThat(registry.calls).containsExactly("register t-value", "id 1", "schema 1");
     }
 
     @Test
@@ -214,6 +232,12 @@ class SchemaSerdesTest {
             calls.add(call);
             schemas.add(schema);
             return new Version(1, schemas.size());
+        }
+
+        @Override
+        public int id(UUID guid, String subject) {
+            calls.add("id " + guid.getLeastSignificantBits());
+            return (int) guid.getLeastSignificantBits();
         }
 
         @Override

@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.UUID;
 
 /**
  * A registry in memory, for {@link io.varve.client.SchemaSerdes}. It compares schemas as text, and checks neither their syntax nor their
@@ -46,6 +47,12 @@ public final class MockSchemaRegistry implements SchemaRegistry {
             throw notFound("SCHEMA_NOT_FOUND", "there is no schema " + id);
         }
         return schemas.get(id - 1);
+    }
+
+    /** Always fails, because the schemas of this registry have no GUIDs. */
+    @Override
+    public int id(UUID guid, String subject) {
+        throw notFound("SCHEMA_NOT_FOUND", "there is no schema " + guid);
     }
 
     /** Returns the schemas of a subject, oldest first; empty if it does not exist. */

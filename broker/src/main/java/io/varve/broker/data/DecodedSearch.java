@@ -3,6 +3,7 @@ package io.varve.broker.data;
 
 import com.google.protobuf.ByteString;
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.schema.SchemaRef;
 import io.varve.broker.schema.ValueDecoder;
 import io.varve.broker.security.Caller;
 import io.varve.proto.v1.DecodeValuesRequest;
@@ -11,6 +12,7 @@ import io.varve.proto.v1.DecodedValue;
 import io.varve.proto.v1.Error;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.ReadResponse;
+import io.varve.proto.v1.RecordHeader;
 import io.varve.proto.v1.StoredRecord;
 import java.util.Collections;
 import java.util.Iterator;
@@ -26,9 +28,6 @@ import org.jspecify.annotations.Nullable;
  * request quota apply, and a match reveals only what the caller could decode itself. <i>Immutable.</i>
  */
 record DecodedSearch(Caller caller, ValueDecoder decoder, Executor calls) {
-    /** A zero byte and the id. */
-    private static final int PREFIX_BYTES = 5;
-
     /**
      * Keeps the records that match, with at most one call of the registry. If that decodes only some, the read ends before the first
      * of the others. It always decodes one, so the next offset advances.
@@ -38,19 +37,20 @@ record DecodedSearch(Caller caller, ValueDecoder decoder, Executor calls) {
     CompletableFuture<ReadResponse> narrow(
             ReadResponse read,
             Function<StoredRecord, ByteString> field,
+            String header,
             BiPredicate<StoredRecord, @Nullable ByteString> matches) {
-        List<ByteString> encoded = read.getRecordsList().stream()
-                .map(field)
-                .filter(DecodedSearch::hasSchemaId)
+        List<ByteString> all = read.getRecordsList().stream()
+                .map(record -> encoded(record, field.apply(record), header))
                 .toList();
-        return decode(encoded)
+        return decode(all.stream().filter(content -> !content.isEmpty()).toList())
                 .thenApplyAsync(
                         decoded -> {
                             Iterator<DecodedValue> results = decoded.iterator();
+                            Iterator<ByteString> contents = all.iterator();
                             ReadResponse.Builder kept = read.toBuilder().clearRecords();
                             for (StoredRecord record : read.getRecordsList()) {
                                 ByteString json = null;
-                                if (hasSchemaId(field.apply(record))) {
+                                if (!contents.next().isEmpty()) {
                                     if (!results.hasNext()) {
                                         return kept.setNextOffset(record.getOffset())
                                                 .build();
@@ -88,10 +88,14 @@ record DecodedSearch(Caller caller, ValueDecoder decoder, Executor calls) {
                 });
     }
 
-    /** No schema has the id 0, so a small 64-bit integer is not taken for an encoded value. */
-    private static boolean hasSchemaId(ByteString content) {
-        return content.size() >= PREFIX_BYTES
-                && content.byteAt(0) == 0
-                && content.substring(1, PREFIX_BYTES).asReadOnlyByteBuffer().getInt() > 0;
+    /** Returns what the registry decodes, or nothing. No schema has the id 0, so a small 64-bit integer is not taken for an encoded value. */
+    private static ByteString encoded(StoredRecord record, ByteString content, String header) {
+        for (RecordHeader one : record.getHeadersList().reversed()) {
+            if (one.getKey().equals(header) && one.hasValue()) {
+                return one.getValue().concat(content);
+            }
+        }
+        SchemaRef named = SchemaRef.read(content);
+        return named != null && named.id() > 0 ? content : ByteString.EMPTY;
     }
 }

@@ -3,6 +3,7 @@ package io.varve.broker.data;
 
 import com.google.protobuf.ByteString;
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.schema.SchemaRef;
 import io.varve.broker.schema.ValueDecoder;
 import io.varve.broker.security.Caller;
 import io.varve.proto.v1.ErrorReason;
@@ -96,6 +97,7 @@ final class ReadFilter {
             answer.setScannedRecords(read.getRecordsCount()).setScannedBytes(read.getSerializedSize());
         }
         answer.setThrottleMs(caller.consumed(answer.getScannedBytes()));
+        caller.activity().in(request.getTopic()).consumed(answer.getScannedBytes());
         if (request.hasKey() || request.hasFilter()) {
             answer.clearRecords()
                     .addAllRecords(read.getRecordsList().stream()
@@ -105,10 +107,12 @@ final class ReadFilter {
         var search = new DecodedSearch(caller, decoder, calls);
         CompletableFuture<ReadResponse> matches = CompletableFuture.completedFuture(answer.build());
         if (searchesDecodedKeys) {
-            matches = matches.thenCompose(left -> search.narrow(left, StoredRecord::getKey, this::matchesKey));
+            matches = matches.thenCompose(
+                    left -> search.narrow(left, StoredRecord::getKey, SchemaRef.KEY_HEADER, this::matchesKey));
         }
         if (searchesDecodedValues) {
-            matches = matches.thenCompose(left -> search.narrow(left, StoredRecord::getValue, this::matchesValue));
+            matches = matches.thenCompose(
+                    left -> search.narrow(left, StoredRecord::getValue, SchemaRef.VALUE_HEADER, this::matchesValue));
         }
         return matches.thenApply(found -> found.getNextOffset() == read.getNextOffset() ? found : recount(found, read));
     }

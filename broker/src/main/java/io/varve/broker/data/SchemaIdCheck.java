@@ -4,6 +4,7 @@ package io.varve.broker.data;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Refusals;
 import io.varve.broker.schema.SchemaIds;
+import io.varve.broker.schema.SchemaRef;
 import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.SchemaConfigs;
 import io.varve.proto.v1.Error;
@@ -14,19 +15,20 @@ import io.varve.record.CodecMissingException;
 import io.varve.record.InvalidBatchException;
 import io.varve.record.KeyCursor;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that the keys or values of a batch begin with registered schema ids. It allocates nothing per record. <i>Immutable.</i>
+ * Checks that the keys or values of a batch name registered schemas. It allocates nothing for a record that names the same as the one before. <i>Immutable.</i>
  *
  * @param keySubject null if keys are not validated
  * @param valueSubject null if values are not validated
  */
 record SchemaIdCheck(
         String topic, @Nullable String keySubject, @Nullable String valueSubject) {
-    private static final int PREFIX_BYTES = 1 + Integer.BYTES;
-    private static final long NO_ID = Long.MIN_VALUE;
+    private static final byte[] KEY_HEADER = SchemaRef.KEY_HEADER.getBytes(StandardCharsets.UTF_8);
+    private static final byte[] VALUE_HEADER = SchemaRef.VALUE_HEADER.getBytes(StandardCharsets.UTF_8);
 
     /** @param isUnknownId whether the batch may pass when this node has caught up with the registry */
     record Failure(Error error, boolean isUnknownId) {}
@@ -57,43 +59,49 @@ record SchemaIdCheck(
 
     private @Nullable Failure scan(KeyCursor records, SchemaIds ids) {
         int count = records.recordCount();
-        // Most batches have one id, which then costs one lookup.
-        long keyId = NO_ID;
-        long valueId = NO_ID;
+        // Most batches have one schema, which then costs one lookup.
+        SchemaRef key = null;
+        SchemaRef value = null;
         for (int index = 0; records.next(); index++) {
             if (keySubject != null && records.keyLength() >= 0) {
-                long id = id(records.memory(), records.keyAt(), records.keyLength());
-                if (id == NO_ID || (id != keyId && !ids.contains(keySubject, (int) id))) {
-                    return invalid("key", keySubject, id, index, count);
+                SchemaRef named = named(records, KEY_HEADER, records.keyAt(), records.keyLength(), key);
+                if (named == null || (!named.equals(key) && !ids.contains(keySubject, named))) {
+                    return invalid("key", keySubject, named, index, count);
                 }
-                keyId = id;
+                key = named;
             }
             if (valueSubject != null && records.valueLength() >= 0) {
-                long id = id(records.memory(), records.valueAt(), records.valueLength());
-                if (id == NO_ID || (id != valueId && !ids.contains(valueSubject, (int) id))) {
-                    return invalid("value", valueSubject, id, index, count);
+                SchemaRef named = named(records, VALUE_HEADER, records.valueAt(), records.valueLength(), value);
+                if (named == null || (!named.equals(value) && !ids.contains(valueSubject, named))) {
+                    return invalid("value", valueSubject, named, index, count);
                 }
-                valueId = id;
+                value = named;
             }
         }
         return null;
     }
 
-    private static long id(ByteBuffer memory, int at, int length) {
-        return length >= PREFIX_BYTES && memory.get(at) == 0 ? memory.getInt(at + 1) : NO_ID;
+    /** The header takes precedence, as it does for deserializers. */
+    private static @Nullable SchemaRef named(
+            KeyCursor record, byte[] header, int contentAt, int contentLength, @Nullable SchemaRef previous) {
+        ByteBuffer memory = record.memory();
+        boolean hasHeader = record.findHeader(header);
+        int at = hasHeader ? record.headerValueAt() : contentAt;
+        int length = hasHeader ? record.headerValueLength() : Math.min(contentLength, SchemaRef.ID_BYTES);
+        return previous != null && previous.isAt(memory, at, length) ? previous : SchemaRef.read(memory, at, length);
     }
 
-    private Failure invalid(String part, String subject, long id, int index, int count) {
-        String problem = id == NO_ID
+    private Failure invalid(String part, String subject, @Nullable SchemaRef id, int index, int count) {
+        String problem = id == null
                 ? "does not begin with a zero byte and a schema id of"
                 : "has the schema id " + id + ", which is not registered under";
         Error error = Refusals.of(
                 ErrorReason.ERROR_REASON_INVALID_RECORD,
                 "topic %s: the %s of record %d of %d in the batch %s subject %s"
                         .formatted(topic, part, index + 1, count, problem, subject),
-                id == NO_ID ? "write it with a schema registry serializer" : "register its schema under that subject",
+                id == null ? "write it with a schema registry serializer" : "register its schema under that subject",
                 Map.of("topic", topic, "subject", subject, RecordAppends.RECORD, Integer.toString(index)));
-        return new Failure(error, id != NO_ID);
+        return new Failure(error, id != null);
     }
 
     private Failure unreadable(ErrorReason reason, RuntimeException cause) {

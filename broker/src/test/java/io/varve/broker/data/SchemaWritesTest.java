@@ -24,8 +24,11 @@ import io.varve.proto.v1.NewRecord;
 import io.varve.proto.v1.Outcome;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
+import io.varve.record.RecordHeader;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -65,6 +68,22 @@ class SchemaWritesTest {
             assertThat(error.getMessage()).contains("record 2 of 3", "id 7", "subject orders-value");
         }
         assertThat(append(BatchCodec.NONE, value(1)).join()).isEqualTo(3L * BatchCodec.values().length);
+    }
+
+    @Test
+    void shouldValidateTheSchemaThatAHeaderNamesInsteadOfTheValuesPrefix() {
+        ids.known.add("orders-value " + new UUID(1, 2));
+
+        assertThat(appendWithGuid(2).join()).isZero();
+        assertThat(error(appendWithGuid(3)).getMessage()).contains(new UUID(1, 3) + ", which is not registered");
+    }
+
+    private CompletableFuture<Long> appendWithGuid(long low) {
+        ByteBuffer guid =
+                ByteBuffer.allocate(17).put((byte) 1).putLong(1).putLong(low).flip();
+        BatchBuilder builder = new BatchBuilder(BatchCodec.NONE, 1 << 20);
+        builder.tryAppend(1_000, null, value(1), List.of(new RecordHeader("__value_schema_id", guid)));
+        return AppenderTest.append(node, appender, ByteBufUtil.getBytes(Unpooled.wrappedBuffer(builder.build())));
     }
 
     @Test

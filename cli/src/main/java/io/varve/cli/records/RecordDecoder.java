@@ -8,6 +8,7 @@ import io.varve.cli.ExitStatus;
 import io.varve.cli.Failures;
 import io.varve.cli.Table;
 import io.varve.client.ConsumerRecord;
+import io.varve.client.internal.messages.SchemaHeaders;
 import io.varve.proto.AclWords;
 import io.varve.proto.v1.DecodeValuesRequest;
 import io.varve.proto.v1.DecodeValuesResponse;
@@ -16,6 +17,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -80,6 +82,16 @@ final class RecordDecoder {
                 && ByteBuffer.wrap(content).getInt(1) > 0;
     }
 
+    /** Returns what the registry decodes, or null if the content names no schema. */
+    private static byte @Nullable [] encoded(
+            ConsumerRecord<byte[], byte[]> record, byte @Nullable [] content, String header) {
+        if (content == null) {
+            return null;
+        }
+        byte[] joined = SchemaHeaders.joined(record.headers(), header, content);
+        return joined != null ? joined : isWireFormat(content) ? content : null;
+    }
+
     private void warn(String cause, String part, ReadRecord from, String why) {
         note(cause, part, from, "is not decoded: " + why);
     }
@@ -105,13 +117,13 @@ final class RecordDecoder {
         Batch(Iterable<ConsumerRecord<byte[], byte[]>> records, boolean feedsCommand) {
             this.feedsCommand = feedsCommand;
             for (ConsumerRecord<byte[], byte[]> record : records) {
-                expect(record.key());
-                expect(record.value());
+                expect(encoded(record, record.key(), SchemaHeaders.KEY));
+                expect(encoded(record, record.value(), SchemaHeaders.VALUE));
             }
         }
 
         private void expect(byte @Nullable [] content) {
-            if (content != null && isWireFormat(content)) {
+            if (content != null) {
                 contents.add(content);
             }
         }
@@ -132,14 +144,15 @@ final class RecordDecoder {
 
         private byte @Nullable [] decode(byte @Nullable [] content, String part, ReadRecord from) throws IOException {
             boolean isValue = part.equals("value");
-            if (content == null || !isWireFormat(content)) {
+            byte[] encoded = encoded(from.record(), content, isValue ? SchemaHeaders.VALUE : SchemaHeaders.KEY);
+            if (encoded == null) {
                 // Plain keys beside encoded values are the usual case.
                 if (content != null && isValue) {
                     warn("plain", part, from, "it does not begin with a zero byte and a schema id");
                 }
                 return content;
             }
-            DecodedValue result = resultFor(content);
+            DecodedValue result = resultFor(encoded);
             if (!result.hasError()) {
                 if (isValue) {
                     hasDecoded = true;
@@ -174,8 +187,9 @@ final class RecordDecoder {
 
         private DecodedValue resultFor(byte[] content) {
             // Records are printed in their order, so the search seldom takes more than one step.
-            int ahead = contents.subList(latest, contents.size()).indexOf(content);
-            latest = ahead >= 0 ? latest + ahead : contents.indexOf(content);
+            while (!Arrays.equals(contents.get(latest), content)) {
+                latest = (latest + 1) % contents.size();
+            }
             if (latest < first || latest >= first + decoded.size()) {
                 decoded = List.of();
                 decoded = fetch(contents.subList(latest, contents.size()));

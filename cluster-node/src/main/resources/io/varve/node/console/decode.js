@@ -12,12 +12,24 @@ const TOO_LARGE = { error: { message: "it is too large for the console; use varv
 const LIST_IS_FULL = { error: { message: "this list holds too much decoded text; open the record by its offset" } };
 
 /** A zero byte and a positive id. Small 64-bit integers also begin with a zero byte, but would have the id 0. */
-export function hasSchemaId(base64 = "") {
+function hasSchemaId(base64 = "") {
   const start = atob(base64.slice(0, 8));
   return start.length >= 5 && start[0] === "\0" && start[1] < "\x80" && !start.startsWith("\0\0\0\0\0");
 }
 
-export const isEncoded = (record) => FIELDS.some((name) => hasSchemaId(record[name]));
+const schemaHeader = (record, name) =>
+  record.headers.findLast(({ key, value }) => key === `__${name}_schema_id` && value !== undefined);
+
+/** `name` is "key" or "value". */
+export const hasSchema = (record, name) =>
+  record[name] !== undefined && (schemaHeader(record, name) !== undefined || hasSchemaId(record[name]));
+
+export const isEncoded = (record) => FIELDS.some((name) => hasSchema(record, name));
+
+function encoded({ record, name }) {
+  const header = schemaHeader(record, name);
+  return header ? btoa(atob(header.value) + atob(record[name])) : record[name];
+}
 export const schemaLink = (id) => link(`schema ${id}`, "schema", { id });
 
 /** Returns the link to the schema of a `DecodedValue`, if the registry has that schema. */
@@ -26,7 +38,7 @@ export const schemaOf = ({ id, type } = {}) => type && type !== "SCHEMA_TYPE_UNS
 async function resultsOf(pending, heldCharacters) {
   if (heldCharacters > LIST_BYTES) return pending.map(() => LIST_IS_FULL);
   if (pending[0].size > BATCH.largestValue) return [TOO_LARGE];
-  const batch = fitting(pending, BATCH.values, BATCH.size).map(({ record, name }) => record[name]);
+  const batch = fitting(pending, BATCH.values, BATCH.size).map(encoded);
   const { values, error } = await attempt("DecodeValues", { values: batch });
   return error ? pending.map(() => ({ error, hasCallFailed: true })) : values;
 }
@@ -37,7 +49,7 @@ async function resultsOf(pending, heldCharacters) {
  */
 export async function decodeSome(records, names = FIELDS) {
   const all = records.flatMap((record) => names.map((name) => ({ record, name, size: record[name]?.length })));
-  const pending = all.filter(({ record, name }) => !record.decoded?.[name] && hasSchemaId(record[name]));
+  const pending = all.filter(({ record, name }) => !record.decoded?.[name] && hasSchema(record, name));
   if (pending.length === 0) return false;
   const held = sum(all.map(({ record, name }) => record.decoded?.[name]?.json?.length ?? 0));
   for (const [i, result] of (await resultsOf(pending, held)).entries()) {

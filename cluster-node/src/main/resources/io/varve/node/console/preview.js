@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The short forms of a record's key, value and headers, for a row of the table.
 import { plural } from "./controls.js";
-import { hasSchemaId, schemaOf } from "./decode.js";
+import { hasSchema, schemaOf } from "./decode.js";
 import { marked, wrappable } from "./highlight.js";
 import { quiet, state } from "./parts.js";
 import { isReadable, toBytes, toHex, toText } from "./payload.js";
@@ -44,7 +44,7 @@ const bytesPreview = (base64, wanted) =>
 
 /** `name` is "key" or "value". `decoded` has the results so far, and is null if the user wants bytes. */
 export function preview(record, name, wanted, decoded) {
-  if (!decoded || !hasSchemaId(record[name])) return bytesPreview(record[name], wanted[name]);
+  if (!decoded || !hasSchema(record, name)) return bytesPreview(record[name], wanted[name]);
   // A match in the stored bytes does not wait for the registry.
   if (!decoded[name])
     return h("pre", null, (wanted[name] && excerpt(wholeText(record[name]), wanted[name])) || quiet("(decoding…)"));

@@ -14,6 +14,7 @@ import io.varve.proto.v1.SchemaTextFormat;
 import io.varve.proto.v1.SchemaType;
 import io.varve.proto.v1.SchemaVersion;
 import java.lang.reflect.Type;
+import java.util.UUID;
 
 /** {@link SchemaRegistry} over the schema service. <i>Thread-safe.</i> */
 public final class GrpcSchemaRegistry implements SchemaRegistry {
@@ -67,6 +68,12 @@ public final class GrpcSchemaRegistry implements SchemaRegistry {
                 schema.getReferencesList().stream()
                         .map(each -> new Reference(each.getName(), each.getSubject(), each.getVersion()))
                         .toList());
+    }
+
+    @Override
+    public int id(UUID guid, String subject) {
+        var request = GetSchemaRequest.newBuilder().setGuid(guid.toString()).setSubject(subject);
+        return call(SchemaServiceGrpc.getGetSchemaMethod(), request.build()).getId();
     }
 
     /** Retries any request, even a registration (R5). The response bypasses the callback thread, on which a serde may be waiting for it. */

@@ -9,7 +9,9 @@ import io.varve.client.Outcome;
 import io.varve.client.Serde;
 import io.varve.client.TopicPartition;
 import io.varve.client.errors.SchemaRegistryUnavailableException;
+import io.varve.client.internal.messages.SchemaHeaders;
 import io.varve.client.internal.position.PartitionPosition;
+import io.varve.client.internal.schema.SchemaSerde;
 import io.varve.record.BatchCheck.Kind;
 import io.varve.record.BatchReader;
 import io.varve.record.InvalidBatchException;
@@ -141,19 +143,21 @@ public final class RecordDecoder<K, V> {
     /** Copies a record out of its batch, and deserializes it. Any thread may call this. */
     public static <K, V> ConsumerRecord<K, V> decode(
             String topic, int partition, LogRecord record, int leaderEpoch, Serde<K> keySerde, Serde<V> valueSerde) {
+        List<Header> headers = headers(record.headers());
         return new ConsumerRecord<>(
                 topic,
                 partition,
                 record.offset(),
                 record.timestampMs(),
                 leaderEpoch,
-                value(keySerde, topic, record.key()),
-                value(valueSerde, topic, record.value()),
-                headers(record.headers()));
+                value(keySerde, topic, record.key(), headers, SchemaHeaders.KEY),
+                value(valueSerde, topic, record.value(), headers, SchemaHeaders.VALUE),
+                headers);
     }
 
-    private static <T> @Nullable T value(Serde<T> serde, String topic, @Nullable ByteBuffer bytes) {
-        return bytes == null ? null : serde.deserialize(topic, copy(bytes));
+    private static <T> @Nullable T value(
+            Serde<T> serde, String topic, @Nullable ByteBuffer bytes, List<Header> headers, String header) {
+        return bytes == null ? null : SchemaSerde.deserialize(serde, topic, copy(bytes), headers, header);
     }
 
     private static byte[] copy(ByteBuffer bytes) {

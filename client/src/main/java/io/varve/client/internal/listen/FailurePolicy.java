@@ -15,6 +15,8 @@ import io.varve.client.internal.ClientContext;
 import io.varve.client.internal.Errors;
 import io.varve.client.internal.consume.StreamConsumer;
 import io.varve.client.internal.messages.RedriveTopic;
+import io.varve.client.internal.messages.SchemaHeaders;
+import io.varve.client.internal.schema.SchemaSerde;
 import java.util.Collection;
 import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
@@ -113,8 +115,14 @@ final class FailurePolicy implements AutoCloseable {
                     record.offset(),
                     record.timestampMs(),
                     record.leaderEpoch(),
-                    key == null ? null : keySerde.deserialize(record.topic(), key),
-                    value == null ? null : valueSerde.deserialize(record.topic(), value),
+                    key == null
+                            ? null
+                            : SchemaSerde.deserialize(
+                                    keySerde, record.topic(), key, record.headers(), SchemaHeaders.KEY),
+                    value == null
+                            ? null
+                            : SchemaSerde.deserialize(
+                                    valueSerde, record.topic(), value, record.headers(), SchemaHeaders.VALUE),
                     record.headers());
         } catch (SchemaRegistryUnavailableException e) {
             log.warn("the record at {} waits for the schema registry: {}", location(record), e.getMessage());

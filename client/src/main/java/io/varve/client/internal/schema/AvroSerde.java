@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 import org.apache.avro.NameValidator;
 import org.apache.avro.Schema;
 import org.apache.avro.generic.GenericContainer;
@@ -26,7 +27,7 @@ import org.apache.avro.specific.SpecificRecord;
 import org.jspecify.annotations.Nullable;
 
 /** A serde for Avro's generic records, generated records and primitive types. <i>Thread-safe.</i> */
-public final class AvroSerde<T> implements Serde<T> {
+public final class AvroSerde<T> implements SchemaSerde<T> {
     private static final Map<Class<?>, Schema> PRIMITIVES = Map.of(
             Boolean.class, Schema.create(Schema.Type.BOOLEAN),
             Integer.class, Schema.create(Schema.Type.INT),
@@ -41,6 +42,10 @@ public final class AvroSerde<T> implements Serde<T> {
     private final @Nullable Schema readerSchema;
     private final BoundedCache<Target, Writing> writers = new BoundedCache<>(this::writing);
     private final BoundedCache<Source, Reading> readers = new BoundedCache<>(this::reading);
+
+    private final BoundedCache<Named, Integer> ids = new BoundedCache<>(this::lookUp);
+
+    private record Named(String topic, UUID guid) {}
 
     private record Target(String topic, Schema schema, Class<?> valueClass) {}
 
@@ -90,6 +95,15 @@ public final class AvroSerde<T> implements Serde<T> {
             throw WireFormat.invalid("the value does not match its Avro schema: " + e.getMessage(), e);
         }
         return WireFormat.frame(writing.id, out.toByteArray());
+    }
+
+    @Override
+    public int id(String topic, UUID guid) {
+        return ids.get(new Named(topic, guid));
+    }
+
+    private int lookUp(Named named) {
+        return subjects.writerId(named.topic, named.guid);
     }
 
     @Override

@@ -5,7 +5,7 @@ import io.varve.client.SchemaRegistry;
 import io.varve.client.Serde;
 
 /** Adds the id of a JSON Schema to another serde. <i>Thread-safe</i> if that serde is. */
-public final class JsonSerde<T> implements Serde<T> {
+public final class JsonSerde<T> implements SchemaSerde<T> {
     private final Serde<T> json;
     private final BoundedCache<String, Integer> idsByTopic;
 

@@ -4,7 +4,6 @@ package io.varve.client.internal.schema;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import io.varve.client.SchemaRegistry;
-import io.varve.client.Serde;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Method;
@@ -21,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * A serde for a generated message class. In the shaded client, every name of a Protobuf class is relocated, even in a string, so the
  * application's messages and descriptors are reached only through the names of their methods. <i>Thread-safe.</i>
  */
-public final class ProtobufSerde<T> implements Serde<T> {
+public final class ProtobufSerde<T> implements SchemaSerde<T> {
     /** Registries bundle these imports. */
     private static final List<String> WELL_KNOWN = List.of("google/protobuf/", "google/type/", "confluent/");
 

@@ -7,7 +7,9 @@ import io.varve.client.Outcome;
 import io.varve.client.SchemaRegistry;
 import io.varve.client.errors.SchemaRegistryUnavailableException;
 import io.varve.client.internal.ClientContext;
+import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /** Resolves subjects and schemas in the registry for the serdes. */
@@ -22,10 +24,18 @@ public record Subjects(SchemaRegistry registry, UnaryOperator<String> subjectOfT
         return autoRegister ? registry.register(subject, schema) : registry.lookup(subject, schema);
     }
 
-    /** Fetches a schema. Only an unknown id is blamed on the record (R4, R16); otherwise an outage or a missing ACL would make every record a dead letter. */
     SchemaRegistry.Definition writerSchema(String topic, int id) {
+        return fetch(id, () -> registry.schema(id, subjectOfTopic.apply(topic)));
+    }
+
+    int writerId(String topic, UUID guid) {
+        return fetch(guid, () -> registry.id(guid, subjectOfTopic.apply(topic)));
+    }
+
+    /** Only an unknown id is blamed on the record (R4, R16); otherwise an outage or a missing ACL would make every record a dead letter. */
+    private static <T> T fetch(Object id, Supplier<T> call) {
         try {
-            return registry.schema(id, subjectOfTopic.apply(topic));
+            return call.get();
         } catch (RuntimeException e) {
             ErrorDetails failure = ClientContext.asVarveException(e).details();
             if (failure.reason().equals("SCHEMA_NOT_FOUND")

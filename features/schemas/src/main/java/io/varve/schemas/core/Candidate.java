@@ -113,7 +113,7 @@ final class Candidate {
         schema.getReferencesList().forEach(reference -> References.find(versions, reference, false));
         // Printing and inheriting can make a schema larger, and what is stored must stay usable.
         new References(versions, complete).parseStored(parser);
-        return same.map(found -> new Version(subject, number, found.id(), found.schema(), false))
+        return same.map(found -> new Version(subject, number, found.id(), found.schema(), false, found.guid()))
                 .orElseGet(() -> withNewId.apply(complete));
     }
 

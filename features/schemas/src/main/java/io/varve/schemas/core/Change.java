@@ -44,12 +44,13 @@ public record Change<R>(R response, List<NewRecord> records, long growthBytes, S
         }
 
         Builder put(Version version) {
-            return put(
-                    RecordKey.of(version),
-                    SchemaJson.write(version.describe()
-                                    .setSchema(version.schema())
-                                    .build())
-                            .put("deleted", version.isDeleted()));
+            var json = SchemaJson.write(
+                            version.describe().setSchema(version.schema()).build())
+                    .put("deleted", version.isDeleted());
+            if (!version.guid().equals(Version.guidOf(version.schema()))) {
+                json.put("guid", version.guid().toString());
+            }
+            return put(RecordKey.of(version), json);
         }
 
         /** R8 */

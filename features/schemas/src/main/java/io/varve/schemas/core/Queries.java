@@ -2,6 +2,7 @@
 package io.varve.schemas.core;
 
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.schema.SchemaRef;
 import io.varve.proto.v1.CheckSchemaRequest;
 import io.varve.proto.v1.CheckSchemaResponse;
 import io.varve.proto.v1.Compatibility;
@@ -120,11 +121,11 @@ public record Queries(RegistryState state, SchemaParser parser, Predicate<String
     }
 
     /** Returns a visible version with this id. A migrated id can have several schemas, so it prefers the given subject, and then a live version. */
-    public Optional<Version> find(int id, String subject) {
+    public Optional<Version> find(SchemaRef id, String subject) {
         boolean prefersSubject =
                 !subject.isEmpty() && state.versions().contains(subject, id) && isVisible.test(subject);
         Supplier<Stream<Version>> found = () -> state.versions()
-                .withId(id)
+                .with(id)
                 .filter(each -> prefersSubject ? each.subject().equals(subject) : isVisible.test(each.subject()));
         return found.get()
                 .filter(each -> !each.isDeleted())
@@ -159,14 +160,28 @@ public record Queries(RegistryState state, SchemaParser parser, Predicate<String
         return flaws;
     }
 
-    public static BrokerException unknownId(int id) {
+    public static BrokerException unknownId(SchemaRef id) {
         return SchemaError.SCHEMA_NOT_FOUND.exception(
                 "Schema " + id + " not found", "check that it is registered, and that you may read its subject");
     }
 
+    public static SchemaRef named(GetSchemaRequest request) {
+        return request.getGuid().isEmpty()
+                ? SchemaRef.of(request.getId())
+                : new SchemaRef(
+                        0,
+                        SchemaJson.parseGuid(request.getGuid())
+                                .orElseThrow(() -> SchemaError.SCHEMA_NOT_FOUND.exception(
+                                        "Schema " + Version.quoted(request.getGuid()) + " not found",
+                                        "write a GUID as 32 hexadecimal digits with four hyphens")));
+    }
+
     public GetSchemaResponse getSchema(GetSchemaRequest request) {
-        Version found = find(request.getId(), request.getSubject()).orElseThrow(() -> unknownId(request.getId()));
+        SchemaRef id = named(request);
+        Version found = find(id, request.getSubject()).orElseThrow(() -> unknownId(id));
         var response = GetSchemaResponse.newBuilder()
+                .setId(found.id())
+                .setGuid(found.guid().toString())
                 .setSchema(schema(found, request.getFormat()))
                 .setMaxId(state.maxId());
         if (request.getIncludeVersions()) {

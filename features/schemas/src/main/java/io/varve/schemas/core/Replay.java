@@ -5,11 +5,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.ByteString;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.ClientText;
+import io.varve.proto.v1.Schema;
 import io.varve.proto.v1.SchemaConfig;
 import io.varve.proto.v1.StoredRecord;
 import io.varve.schemas.format.FormatException;
 import io.varve.schemas.format.JsonText;
 import java.util.List;
+import java.util.UUID;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -124,12 +126,11 @@ public final class Replay {
         if (id < 0 || key.version() < 1 || key.subject().isEmpty()) {
             throw new FormatException("it has no valid subject, version or id");
         }
+        Schema schema = SchemaJson.readSchema(value);
+        // The GUID that another registry has given the schema is already in records.
+        UUID guid = SchemaJson.parseGuid(value.path("guid").asText()).orElseGet(() -> Version.guidOf(schema));
         versions = versions.plus(new Version(
-                key.subject(),
-                key.version(),
-                id,
-                SchemaJson.readSchema(value),
-                value.path("deleted").asBoolean()));
+                key.subject(), key.version(), id, schema, value.path("deleted").asBoolean(), guid));
     }
 
     private void applyConfig(String subject, JsonNode value) {

@@ -15,11 +15,15 @@ import io.varve.proto.v1.SchemaVersion;
 import io.varve.schemas.format.JsonText;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Confluent's JSON for schemas and configs, which the records (R6) and the REST API share. A null counts as absent. */
 public final class SchemaJson {
+    private static final Pattern GUID = Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
+
     private SchemaJson() {}
 
     public static ObjectNode object() {
@@ -75,6 +79,10 @@ public final class SchemaJson {
                     .setVersion(Math.max(0, reference.path("version").asInt())));
         }
         return schema.build();
+    }
+
+    public static Optional<UUID> parseGuid(String text) {
+        return GUID.matcher(text).matches() ? Optional.of(UUID.fromString(text)) : Optional.empty();
     }
 
     /** Prints metadata or a rule set. Clients send absent parts as null or as empty, and all of these must give the same id. */

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.schemas.core;
 
-import com.google.common.primitives.Ints;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Refusals;
+import io.varve.broker.schema.SchemaRef;
 import io.varve.proto.v1.DecodeValuesRequest;
 import io.varve.proto.v1.DecodeValuesResponse;
 import io.varve.proto.v1.DecodedValue;
@@ -23,12 +23,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Converts the keys or values of one request between JSON and the wire format: a zero byte, the id in four bytes, and the payload. */
+/** Converts the keys or values of one request between JSON and the wire format: a {@link SchemaRef}, and the payload. */
 public final class Values {
-    private static final int HEADER_BYTES = 5;
     /** A result takes heap however short it is. */
     private static final int RESULT_BYTES = 100;
 
@@ -36,6 +34,7 @@ public final class Values {
     private final BooleanSupplier isLate;
     private long responseBytes;
     // Consecutive values mostly share their schema, which may be too large for the parser's cache.
+    private @Nullable SchemaRef lastNamed;
     private @Nullable Version lastVersion;
     private @Nullable ParsedSchema last;
     private String lastWarning = "";
@@ -46,36 +45,30 @@ public final class Values {
         this.isLate = isLate;
     }
 
-    /** Returns the id that a value carries, or a negative number if it is not in the wire format. */
-    public static int id(ByteString value) {
-        return value.size() < HEADER_BYTES || value.byteAt(0) != 0
-                ? -1
-                : Ints.fromBytes(value.byteAt(1), value.byteAt(2), value.byteAt(3), value.byteAt(4));
-    }
-
     /** @param onMiss returns the error for a value with an unknown id */
-    public DecodeValuesResponse decode(DecodeValuesRequest request, IntFunction<BrokerException> onMiss) {
+    public DecodeValuesResponse decode(DecodeValuesRequest request, Function<SchemaRef, BrokerException> onMiss) {
         return DecodeValuesResponse.newBuilder()
                 .addAllValues(convert(request.getValuesList(), value -> decode(value, onMiss)))
                 .build();
     }
 
-    private DecodedValue decode(ByteString value, IntFunction<BrokerException> onMiss) {
-        int id = id(value);
-        DecodedValue.Builder result = DecodedValue.newBuilder().setId(Math.max(0, id));
-        if (id < 0) {
+    private DecodedValue decode(ByteString value, Function<SchemaRef, BrokerException> onMiss) {
+        SchemaRef id = SchemaRef.read(value);
+        DecodedValue.Builder result = DecodedValue.newBuilder();
+        if (id == null) {
             return result.setError(invalid("the bytes do not begin with a zero byte and a schema id"))
                     .build();
         }
-        boolean isSame = lastVersion != null && lastVersion.id() == id;
+        boolean isSame = id.equals(lastNamed);
         Version version = isSame ? lastVersion : queries.find(id, "").orElse(null);
         if (version == null) {
-            return result.setError(onMiss.apply(id).error()).build();
+            return result.setId(id.id()).setError(onMiss.apply(id).error()).build();
         }
-        result.setType(version.schema().getType());
+        result.setId(version.id()).setType(version.schema().getType());
         try {
             if (last == null || !isSame) {
                 last = queries.parse(version);
+                lastNamed = id;
                 lastVersion = version;
                 // A JSON payload is read without its schema.
                 String conflict =
@@ -85,7 +78,7 @@ public final class Values {
                         : "schema " + id + " " + conflict + ", and was read with only one of them";
             }
             result.setWarning(lastWarning);
-            String json = last.decode(value.substring(HEADER_BYTES), result::setWarning);
+            String json = last.decode(value.substring(id.sizeBytes()), result::setWarning);
             // A string would be converted twice, for its size and for its content.
             return result.setJsonBytes(ByteString.copyFromUtf8(json)).build();
         } catch (FormatException e) {
@@ -103,7 +96,7 @@ public final class Values {
                     + ", so readers would disagree about its values; register a version that uses one of them");
         }
         ByteString header =
-                ByteString.copyFrom(ByteBuffer.allocate(HEADER_BYTES).putInt(1, version.id()));
+                ByteString.copyFrom(ByteBuffer.allocate(SchemaRef.ID_BYTES).putInt(1, version.id()));
         List<EncodedValue> values = convert(request.getValuesList(), json -> {
             EncodedValue.Builder result = EncodedValue.newBuilder();
             try {

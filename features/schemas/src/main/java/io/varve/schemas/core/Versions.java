@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.schemas.core;
 
+import io.varve.broker.schema.SchemaRef;
 import io.varve.proto.v1.Schema;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.PSortedSet;
 import org.pcollections.TreePSet;
 
-/** All versions, including the soft-deleted ones, indexed by subject, by id and by content. <i>Immutable.</i> */
+/** All versions, including the soft-deleted ones, indexed by subject, by id, by GUID and by content. <i>Immutable.</i> */
 public final class Versions {
     private static final Comparator<Version> BY_SUBJECT =
             Comparator.comparing(Version::subject).thenComparingInt(Version::number);
@@ -20,18 +22,28 @@ public final class Versions {
                     (Version each) -> each.schema().getText().hashCode())
             .thenComparing(BY_ID);
 
-    static final Versions NONE =
-            new Versions(TreePSet.empty(BY_SUBJECT), TreePSet.empty(BY_ID), TreePSet.empty(BY_CONTENT), 0);
+    private static final Comparator<Version> BY_GUID =
+            Comparator.comparing(Version::guid).thenComparing(BY_ID);
+    private static final UUID NO_GUID = new UUID(0, 0);
+
+    static final Versions NONE = new Versions(
+            TreePSet.empty(BY_SUBJECT), TreePSet.empty(BY_ID), TreePSet.empty(BY_GUID), TreePSet.empty(BY_CONTENT), 0);
 
     private final PSortedSet<Version> bySubject;
     private final PSortedSet<Version> byId;
+    private final PSortedSet<Version> byGuid;
     private final PSortedSet<Version> byContent;
     private final long heapBytes;
 
     private Versions(
-            PSortedSet<Version> bySubject, PSortedSet<Version> byId, PSortedSet<Version> byContent, long heapBytes) {
+            PSortedSet<Version> bySubject,
+            PSortedSet<Version> byId,
+            PSortedSet<Version> byGuid,
+            PSortedSet<Version> byContent,
+            long heapBytes) {
         this.bySubject = bySubject;
         this.byId = byId;
+        this.byGuid = byGuid;
         this.byContent = byContent;
         this.heapBytes = heapBytes;
     }
@@ -42,6 +54,7 @@ public final class Versions {
         return new Versions(
                 rest.bySubject.plus(version),
                 rest.byId.plus(version),
+                rest.byGuid.plus(version),
                 rest.byContent.plus(version),
                 rest.heapBytes + version.heapBytes());
     }
@@ -51,7 +64,11 @@ public final class Versions {
         return old == null
                 ? this
                 : new Versions(
-                        bySubject.minus(old), byId.minus(old), byContent.minus(old), heapBytes - old.heapBytes());
+                        bySubject.minus(old),
+                        byId.minus(old),
+                        byGuid.minus(old),
+                        byContent.minus(old),
+                        heapBytes - old.heapBytes());
     }
 
     public int size() {
@@ -62,8 +79,12 @@ public final class Versions {
         return heapBytes;
     }
 
-    /** Whether a version of the subject has this id. */
-    public boolean contains(String subject, int id) {
+    /** Whether a version of the subject has this schema. */
+    public boolean contains(String subject, SchemaRef schema) {
+        if (schema.guid() != null) {
+            return with(schema).anyMatch(each -> each.subject().equals(subject));
+        }
+        int id = schema.id();
         Version next = byId.ceiling(probe(subject, 0, id));
         return next != null && next.id() == id && next.subject().equals(subject);
     }
@@ -100,9 +121,18 @@ public final class Versions {
         return from(byId, probe("", 0, id)).takeWhile(each -> each.id() == id);
     }
 
+    /** Returns the versions with this id or GUID, the lowest id first. */
+    Stream<Version> with(SchemaRef schema) {
+        UUID guid = schema.guid();
+        return guid == null
+                ? withId(schema.id())
+                : from(byGuid, new Version("", 0, 0, Schema.getDefaultInstance(), false, guid))
+                        .takeWhile(each -> each.guid().equals(guid));
+    }
+
     /** Returns the versions with exactly this content, the lowest id first. */
     Stream<Version> withSchema(Schema schema) {
-        return from(byContent, new Version("", 0, 0, schema, false))
+        return from(byContent, new Version("", 0, 0, schema, false, NO_GUID))
                 .takeWhile(each ->
                         each.schema().getText().hashCode() == schema.getText().hashCode())
                 .filter(each -> each.schema().equals(schema));
@@ -132,6 +162,6 @@ public final class Versions {
     }
 
     private static Version probe(String subject, int number, int id) {
-        return new Version(subject, number, id, Schema.getDefaultInstance(), false);
+        return new Version(subject, number, id, Schema.getDefaultInstance(), false, NO_GUID);
     }
 }

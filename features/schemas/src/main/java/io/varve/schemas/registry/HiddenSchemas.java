@@ -5,6 +5,7 @@ import static io.varve.proto.v1.Operation.OPERATION_READ;
 import static io.varve.proto.v1.Resource.RESOURCE_SUBJECT;
 
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.schema.SchemaRef;
 import io.varve.broker.security.Caller;
 import io.varve.proto.AclWords;
 import io.varve.schemas.core.Queries;
@@ -22,7 +23,7 @@ final class HiddenSchemas {
      * @param subject the subject in which the caller expects the id; empty for none
      * @throws BrokerException if the caller may not read that subject
      */
-    static BrokerException miss(Caller caller, Queries all, int id, String subject) {
+    static BrokerException miss(Caller caller, Queries all, SchemaRef id, String subject) {
         if (!subject.isEmpty()) {
             caller.require(OPERATION_READ, RESOURCE_SUBJECT, subject);
         }

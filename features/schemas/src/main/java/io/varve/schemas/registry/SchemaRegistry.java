@@ -9,6 +9,7 @@ import static io.varve.proto.v1.Resource.RESOURCE_SUBJECT;
 import com.google.protobuf.Message;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.schema.SchemaIds;
+import io.varve.broker.schema.SchemaRef;
 import io.varve.broker.security.AuditLog;
 import io.varve.broker.security.Caller;
 import io.varve.broker.state.StateKind;
@@ -168,9 +169,10 @@ public final class SchemaRegistry implements SchemaIds, AutoCloseable {
 
     public CompletableFuture<GetSchemaResponse> getSchema(Caller caller, GetSchemaRequest request) {
         Queries known = queries(caller, OPERATION_READ, tail.copy());
+        SchemaRef id = Queries.named(request);
         Version hit = request.getIncludeVersions()
                 ? null
-                : known.find(request.getId(), request.getSubject()).orElse(null);
+                : known.find(id, request.getSubject()).orElse(null);
         if (hit != null) { // R4: the schema of an id never changes, so a hit needs no barrier.
             caller.require(
                     OPERATION_READ,
@@ -182,8 +184,8 @@ public final class SchemaRegistry implements SchemaIds, AutoCloseable {
         }
         return read(caller, request, (copy, doubt) -> {
             Queries current = queries(caller, OPERATION_READ, copy);
-            if (current.find(request.getId(), request.getSubject()).isEmpty()) {
-                throw miss(caller, copy, request.getId(), request.getSubject());
+            if (current.find(id, request.getSubject()).isEmpty()) {
+                throw miss(caller, copy, id, request.getSubject());
             }
             return current.getSchema(request);
         });
@@ -192,9 +194,9 @@ public final class SchemaRegistry implements SchemaIds, AutoCloseable {
     public CompletableFuture<DecodeValuesResponse> decodeValues(Caller caller, DecodeValuesRequest request) {
         Queries known = queries(caller, OPERATION_READ, tail.copy());
         if (request.getValuesList().stream()
-                .mapToInt(Values::id)
+                .map(SchemaRef::read)
                 .distinct()
-                .allMatch(id -> id < 0 || known.find(id, "").isPresent())) {
+                .allMatch(id -> id == null || known.find(id, "").isPresent())) {
             return withoutBarrier(caller, request, same -> values(known).decode(request, Queries::unknownId));
         }
         return read(
@@ -209,7 +211,7 @@ public final class SchemaRegistry implements SchemaIds, AutoCloseable {
     }
 
     /** R4: a mirrored record can arrive before its schema. */
-    private BrokerException miss(Caller caller, Copy copy, int id, String subject) {
+    private BrokerException miss(Caller caller, Copy copy, SchemaRef id, String subject) {
         BrokerException miss = HiddenSchemas.miss(caller, queries(Caller.cluster(), OPERATION_READ, copy), id, subject);
         return copy.isMirror()
                 ? SchemaError.UNAVAILABLE.exception(
@@ -277,7 +279,7 @@ public final class SchemaRegistry implements SchemaIds, AutoCloseable {
     }
 
     @Override
-    public boolean contains(String subject, int id) {
+    public boolean contains(String subject, SchemaRef id) {
         return tail.copy().state().versions().contains(subject, id);
     }
 

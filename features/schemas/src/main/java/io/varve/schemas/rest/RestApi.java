@@ -72,6 +72,7 @@ final class RestApi {
                         use -> SchemaJson.object()
                                 .put("subject", use.getSubject())
                                 .put("version", use.getVersion())));
+        add("GET /schemas/guids/{guid}", this::getByGuid);
         add("GET /subjects", this::listSubjects);
         add("POST /subjects/{subject}", this::lookup);
         add("DELETE /subjects/{subject}", call -> delete(call, DeleteSchemasRequest.newBuilder()));
@@ -79,7 +80,7 @@ final class RestApi {
         add("POST /subjects/{subject}/versions", this::register);
         add("GET /subjects/{subject}/metadata", this::latestWithMetadata);
         String version = "/subjects/{subject}/versions/{version}";
-        add("GET " + version, call -> getVersion(call).thenApply(RestApi::json));
+        add("GET " + version, call -> getVersion(call).thenApply(found -> json(call, found)));
         add(
                 "GET " + version + "/schema",
                 call -> getVersion(call).thenApply(found -> found.getSchema().getText()));
@@ -118,8 +119,8 @@ final class RestApi {
         return routes.stream().filter(route -> route.matches(path)).toList();
     }
 
-    private static ObjectNode json(SchemaVersion version) {
-        ObjectNode json = SchemaJson.write(version);
+    private static ObjectNode json(RestCall call, SchemaVersion version) {
+        ObjectNode json = call.withGuid(SchemaJson.write(version), version.getGuid());
         return version.getDeleted() ? json.put("deleted", true) : json;
     }
 
@@ -131,16 +132,23 @@ final class RestApi {
                 .setOffset(call.count("offset"))
                 .setLimit(call.count("limit"));
         return registry.listSchemas(call.caller, request.build())
-                .thenApply(found ->
-                        found.getVersionsList().stream().map(RestApi::json).toList());
+                .thenApply(found -> found.getVersionsList().stream()
+                        .map(version -> json(call, version))
+                        .toList());
     }
 
     private CompletableFuture<?> getSchema(RestCall call) {
         boolean wantsMaxId = call.flag("fetchMaxId");
         return byId(call, wantsMaxId).thenApply(found -> {
-            ObjectNode json = SchemaJson.write(found.getSchema());
+            ObjectNode json = call.withGuid(SchemaJson.write(found.getSchema()), found.getGuid());
             return wantsMaxId ? json.put("maxId", found.getMaxId()) : json;
         });
+    }
+
+    private CompletableFuture<?> getByGuid(RestCall call) {
+        var request = GetSchemaRequest.newBuilder().setGuid(call.segment(2)).setFormat(call.format());
+        return registry.getSchema(call.caller, request.build())
+                .thenApply(found -> SchemaJson.write(found.getSchema()).put("guid", found.getGuid()));
     }
 
     private CompletableFuture<GetSchemaResponse> byId(RestCall call, boolean includeVersions) {
@@ -210,7 +218,7 @@ final class RestApi {
                         .max()
                         .orElseThrow(() -> SchemaError.SCHEMA_NOT_FOUND.exception("Schema not found", "")))
                 .thenCompose(version -> getVersion(call, version))
-                .thenApply(RestApi::json);
+                .thenApply(version -> json(call, version));
     }
 
     private CompletableFuture<?> referencedBy(RestCall call) {
@@ -228,7 +236,7 @@ final class RestApi {
                 .setNormalize(call.flag("normalize"))
                 .setIncludeDeleted(call.flag("deleted"))
                 .setFormat(call.format());
-        return registry.lookupSchema(call.caller, request.build()).thenApply(found -> json(found.getVersion()));
+        return registry.lookupSchema(call.caller, request.build()).thenApply(found -> json(call, found.getVersion()));
     }
 
     private CompletableFuture<?> register(RestCall call) {
@@ -247,8 +255,8 @@ final class RestApi {
                 .thenApply(version -> body.path("metadata").isEmpty()
                                 && version.getSchema().getMetadataJson().isEmpty()
                                 && version.getSchema().getRuleSetJson().isEmpty()
-                        ? SchemaJson.object().put("id", version.getId())
-                        : json(version));
+                        ? call.withGuid(SchemaJson.object().put("id", version.getId()), version.getGuid())
+                        : json(call, version));
     }
 
     /** R15: an empty object, unlike an absent one, is not replaced with what the previous version has. */

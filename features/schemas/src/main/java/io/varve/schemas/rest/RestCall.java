@@ -2,6 +2,7 @@
 package io.varve.schemas.rest;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.primitives.Ints;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.Caller;
@@ -30,12 +31,23 @@ final class RestCall {
     private final List<String> path;
     private final Map<String, List<String>> parameters;
     private final byte[] body;
+    private final boolean takesNewFields;
 
     RestCall(Caller caller, HttpCall call, List<String> path, byte[] body) {
         this.caller = caller;
         this.path = path;
         this.parameters = call.parameters();
         this.body = body;
+        this.takesNewFields = "true".equalsIgnoreCase(call.header("Confluent-Accept-Unknown-Properties"));
+    }
+
+    /** Adds a GUID to a response, unless the client is so old that it may refuse the field. */
+    ObjectNode withGuid(ObjectNode response, String guid) {
+        return takesNewFields ? response.put("guid", guid) : response;
+    }
+
+    String segment(int index) {
+        return path.get(index);
     }
 
     /** Returns the subject in the path, or the empty string if the path ends before it. */

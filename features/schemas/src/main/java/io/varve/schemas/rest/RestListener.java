@@ -112,7 +112,8 @@ public final class RestListener implements ClientListener {
             return policy.authenticate(call, authentication)
                     .thenComposeAsync(
                             login -> {
-                                Caller caller = login.during(route.name(), "", Caller.DEFAULT_TIMEOUT);
+                                Caller caller = ListenerPolicy.caller(
+                                        call, authentication, login, route.name(), Caller.DEFAULT_TIMEOUT);
                                 caller.admitRequest();
                                 return caller.metered(route.handler()).apply(new RestCall(caller, call, path, body));
                             },

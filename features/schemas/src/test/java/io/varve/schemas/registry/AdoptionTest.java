@@ -14,6 +14,7 @@ import io.varve.proto.v1.SetSchemaTopicRequest;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -68,6 +69,18 @@ class AdoptionTest {
                 .allMatch(refusal -> refusal.matches("503 .*varve schema adopt.*"));
         assertThat(node.log.records()).hasSize(1);
         assertThatThrownBy(node.registry.catchUp()::join).hasMessageContaining("varve schema adopt");
+    }
+
+    @Test
+    void shouldKeepTheGuidThatAnotherRegistryHasStored() {
+        String guid = new UUID(1, 2).toString();
+        node.log.put(
+                "{'subject':'b','version':1,'magic':1,'keytype':'SCHEMA'}",
+                body("'int'", "'id':8", "'guid':'" + guid + "'"));
+        choose(true, false);
+        node.call("DELETE /subjects/b");
+
+        assertThat(node.call("GET /schemas/guids/" + guid)).contains("int");
     }
 
     @Test

@@ -68,6 +68,12 @@ class DecodedSearchTest {
         append.addRecords(NewRecord.newBuilder().setValueText("plain"));
         ByteString unknownId = ByteString.fromHex("0000000063");
         append.addRecordsBuilder().setValueBytes(unknownId.concat(ByteString.copyFromUtf8("plain")));
+        ByteString framed = encode("avro", "{\"status\":\"OPEN\",\"cents\":777}");
+        append.addRecordsBuilder()
+                .setValueBytes(framed.substring(5))
+                .addHeadersBuilder()
+                .setKey("__value_schema_id")
+                .setValue(framed.substring(0, 5));
         node.plane.appends().append(Caller.cluster(), append.build()).join();
     }
 
@@ -79,6 +85,11 @@ class DecodedSearchTest {
 
             assertThat(offsets(Caller.cluster(), valueContains(text))).containsExactly(0L, 1L, 2L);
         }
+    }
+
+    @Test
+    void shouldFindAValueWhoseSchemaIsNamedInAHeader() {
+        assertThat(offsets(Caller.cluster(), valueContains("777"))).containsExactly(6L);
     }
 
     @Test

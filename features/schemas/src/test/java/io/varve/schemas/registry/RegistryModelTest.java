@@ -4,6 +4,7 @@ package io.varve.schemas.registry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.schema.SchemaRef;
 import io.varve.memory.StateMemory;
 import io.varve.metadata.image.TopicMode;
 import io.varve.proto.v1.AlterSchemaConfigRequest;
@@ -146,7 +147,8 @@ class RegistryModelTest {
         };
         run(Integer.MAX_VALUE);
 
-        assertThat(barrier.join().state().versions().contains("a", 1)).isTrue();
+        assertThat(barrier.join().state().versions().contains("a", SchemaRef.of(1)))
+                .isTrue();
     }
 
     private void act() {
@@ -194,7 +196,7 @@ class RegistryModelTest {
                     return any().tail
                             .barrier()
                             .thenAccept(copy -> assertThat(!subject.equals("s0")
-                                            || copy.state().versions().contains(subject, version.getId()))
+                                            || copy.state().versions().contains(subject, SchemaRef.of(version.getId())))
                                     .isTrue());
                 }));
     }

@@ -26,6 +26,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AutoClose;
@@ -56,6 +57,20 @@ class RestListenerTest {
         assertThat(node.call("POST /subjects/a?normalize=False", body("{'type':'int'}")))
                 .contains("'version':1,'id':1");
         assertThat(node.call("POST /subjects/a", "{")).startsWith("400 ");
+    }
+
+    @Test
+    void shouldNameASchemaByAGuidThatDependsOnlyOnItsContent() {
+        String guid = "ef524ea1-b91e-7317-3d93-8ade36c1db32";
+        assertThat(node.register("a", "'int'")).isEqualTo("{'id':1}");
+        node.headers.put("Confluent-Accept-Unknown-Properties", "true");
+
+        assertThat(node.register("b", "'int'")).isEqualTo("{'id':1,'guid':'" + guid + "'}");
+        assertThat(node.call("GET /subjects/a/versions/1")).contains(guid);
+        assertThat(node.call("GET /schemas/guids/" + guid)).contains("int");
+        assertThat(node.decode("01" + guid.replace("-", "") + "06").getJson()).isEqualTo("3");
+        assertThat(node.call("GET /schemas/guids/" + new UUID(0, 1))).startsWith("40403");
+        assertThat(node.call("GET /schemas/guids/1")).startsWith("40403");
     }
 
     @Test
