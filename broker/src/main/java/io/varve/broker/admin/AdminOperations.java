@@ -6,6 +6,7 @@ import io.varve.broker.data.RecordDeletions;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.AccessControl;
 import io.varve.broker.security.Caller;
+import io.varve.group.GroupSettings;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -21,6 +22,7 @@ public record AdminOperations(
         TopicAdmin topics,
         AutoTopicCreator autoCreator,
         ConfigAdmin configs,
+        ConsumerConfigAdmin consumerConfigs,
         PlacementAdmin placement,
         ClusterAdmin cluster,
         RecoveryAdmin recovery,
@@ -40,6 +42,7 @@ public record AdminOperations(
             AccessControl access,
             PartitionQueries partitions,
             RecordDeletions deletions,
+            GroupSettings groups,
             Supplier<CompletableFuture<Void>> createOffsetsTopic,
             Function<String, CompletableFuture<Void>> requireNoConsumerGroup) {
         TopicAdmin topics = new TopicAdmin(context, partitions, deletions);
@@ -47,6 +50,7 @@ public record AdminOperations(
                 topics,
                 new AutoTopicCreator(context, topics, createOffsetsTopic),
                 new ConfigAdmin(context, new GroupConfigAdmin(context, requireNoConsumerGroup), access.audit()),
+                new ConsumerConfigAdmin(context, groups),
                 new PlacementAdmin(context),
                 new ClusterAdmin(context, partitions),
                 new RecoveryAdmin(context),

@@ -180,7 +180,7 @@ public final class GroupConfigAdmin {
         return new AlterGroupConfigs(group, mode, changes);
     }
 
-    private static String bounded(String text) {
+    static String bounded(String text) {
         if (text.length() > MAX_TEXT_LENGTH) {
             throw new BrokerException(
                     ErrorReason.ERROR_REASON_INVALID_CONFIG,

@@ -55,7 +55,11 @@ public final class LocalGroups {
         this.admissions = admissions;
         this.coordinator = coordinator;
         this.topic = topic;
-        coordinator.readQueueConfigsFrom(new ImageQueueConfigs(topic::image));
+        coordinator.readConfigsFrom(new ImageGroupConfigs(topic::image));
+    }
+
+    public GroupSettings settings() {
+        return coordinator.settings();
     }
 
     /** Runs a request that the node it arrived on has authorized. The client's ACLs still decide here which topics a pattern matches. */

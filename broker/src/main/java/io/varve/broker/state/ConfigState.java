@@ -33,7 +33,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Cluster configs, quotas, partition caps and the configs of queues. Without a key its page is not authenticated, so it imports nothing else (C3). <i>Thread-safe.</i> */
+/** Cluster configs, quotas, partition caps and the configs of groups and queues. Without a key its page is not authenticated, so it imports nothing else (C3). <i>Thread-safe.</i> */
 public final class ConfigState extends MetadataKind {
     public static final String NAME = "configs";
 
@@ -119,6 +119,7 @@ public final class ConfigState extends MetadataKind {
                 case CLUSTER -> entity.name().isEmpty() && isCopied(config) ? "cluster config " + word(config) : null;
                 case CLIENT_QUOTA -> "quota " + word(entity.name()) + " " + word(config);
                 case TOPIC_PREFIX -> "prefix " + word(entity.name()) + " " + word(config);
+                case GROUP -> "group " + word(entity.name()) + " " + word(config);
                 case ROLE -> null;
             };
         } else if (record instanceof QuotaRecord quota) {

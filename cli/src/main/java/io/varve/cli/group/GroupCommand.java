@@ -12,6 +12,8 @@ import picocli.CommandLine.Command;
             GroupList.class,
             GroupDescribe.class,
             GroupLag.class,
+            GroupConfigs.class,
+            GroupAlter.class,
             GroupReset.class,
             GroupDead.class,
             GroupRedrive.class,

@@ -3,6 +3,7 @@ package io.varve.cli.group;
 
 import io.varve.cli.Table;
 import io.varve.cli.Units;
+import io.varve.proto.v1.ConfigValue;
 import io.varve.proto.v1.GroupDescription;
 import io.varve.proto.v1.GroupMember;
 import io.varve.proto.v1.GroupOffset;
@@ -31,6 +32,15 @@ final class GroupReport {
                         group.getEpoch(),
                         group.getMembersCount(),
                         group.getCoordinator());
+    }
+
+    static String configs(List<ConfigValue> configs) {
+        Table table = new Table("CONFIG", "VALUE", "SOURCE");
+        configs.forEach(config -> table.row(
+                config.getName(),
+                Table.orDash(Table.printable(config.getValue())),
+                Table.word(config.getSource(), "CONFIG_SOURCE_")));
+        return table.render();
     }
 
     /** Formats the members and their assigned partitions. */

@@ -43,7 +43,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * The consumer groups and share groups that this node coordinates: those whose partition of the internal topic it leads. No method blocks. Futures fail with a
+ * The consumer, Streams and share groups that this node coordinates: those whose partition of the internal topic it leads. No method blocks. Futures fail with a
  * {@link CoordinatorException} and complete on the loop of the group's shard, so their dependents must not block. *Thread-safe.*
  */
 public final class GroupCoordinator implements AutoCloseable {
@@ -134,9 +134,9 @@ public final class GroupCoordinator implements AutoCloseable {
         return idle.evictedGroups();
     }
 
-    /** Tells the coordinator where the configs of queues are. Until then, no group has any. */
-    public void readQueueConfigsFrom(QueueConfigs source) {
-        parts.all().forEach(part -> part.machines.readQueueConfigsFrom(source));
+    /** Tells the coordinator where the configs of groups are. Until then, no group has any. */
+    public void readConfigsFrom(GroupConfigs source) {
+        parts.all().forEach(part -> part.machines.readConfigsFrom(source));
     }
 
     // ---- members

@@ -30,6 +30,7 @@ final class MemberSession {
     private final SentAssignments handedOut = new SentAssignments();
     int epoch;
     long heardMillis;
+    long intervalMillis; // 0 until the first response
     boolean underWay;
     boolean hasNews; // the group changed since the last heartbeat began
     boolean ended;
@@ -51,6 +52,7 @@ final class MemberSession {
 
     void answered(HeartbeatResponse response) {
         epoch = response.getMemberEpoch();
+        intervalMillis = response.getHeartbeatIntervalMs();
     }
 
     void tell(HeartbeatResponse response) {

@@ -138,7 +138,10 @@ final class MemberSessions {
     private void markChanged(String group) {
         for (MemberSession session : sessions.getOrDefault(group, Map.of()).values()) {
             long silent = coordinator.steadyMillis() - session.heardMillis;
-            if (silent <= SILENT_HEARTBEATS * settings.heartbeatInterval().toMillis()) {
+            long interval = session.intervalMillis > 0
+                    ? session.intervalMillis
+                    : settings.heartbeatInterval().toMillis();
+            if (silent <= SILENT_HEARTBEATS * interval) {
                 session.hasNews = true;
                 toTell.add(session);
             }

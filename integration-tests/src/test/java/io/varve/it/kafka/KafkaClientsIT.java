@@ -203,21 +203,25 @@ class KafkaClientsIT {
     }
 
     /** Streams makes topics of its own, reads them as a group, and purges them. */
-    @Test
-    void shouldCountWordsWithKafkaStreams() {
-        create("lines", 2);
-        create("counts", 2);
+    @ParameterizedTest
+    @ValueSource(strings = {"classic", "streams"})
+    void shouldCountWordsWithKafkaStreams(String protocol) {
+        String lines = "lines-" + protocol;
+        String output = "counts-" + protocol;
+        create(lines, 2);
+        create(output, 2);
         StreamsBuilder builder = new StreamsBuilder();
-        builder.<String, String>stream("lines")
+        builder.<String, String>stream(lines)
                 .flatMapValues(line -> List.of(line.split(" ")))
                 .groupBy((key, word) -> word)
                 .count(Materialized.as(Stores.inMemoryKeyValueStore("words")))
                 .toStream()
                 .mapValues(String::valueOf)
-                .to("counts");
+                .to(output);
         Properties settings = new Properties();
         settings.put(StreamsConfig.BOOTSTRAP_SERVERS_CONFIG, SERVERS);
-        settings.put(StreamsConfig.APPLICATION_ID_CONFIG, "wordcount");
+        settings.put(StreamsConfig.APPLICATION_ID_CONFIG, "wordcount-" + protocol);
+        settings.put(StreamsConfig.GROUP_PROTOCOL_CONFIG, protocol);
         settings.put(
                 StreamsConfig.STATE_DIR_CONFIG, directory.resolve("streams").toString());
         settings.put(StreamsConfig.DEFAULT_KEY_SERDE_CLASS_CONFIG, Serdes.StringSerde.class);
@@ -226,16 +230,20 @@ class KafkaClientsIT {
         Map<String, String> counts = new HashMap<>();
         try (KafkaProducer<String, String> producer = KafkaStrings.producer(SERVERS);
                 KafkaStreams streams = new KafkaStreams(builder.build(), settings);
-                KafkaConsumer<String, String> consumer = consumer("counts", "classic")) {
-            producer.send(new ProducerRecord<>("lines", "all streams lead to the sea"));
-            producer.send(new ProducerRecord<>("lines", "all streams"));
+                KafkaConsumer<String, String> consumer = consumer(output, "classic")) {
+            producer.send(new ProducerRecord<>(lines, "all streams lead to the sea"));
+            producer.send(new ProducerRecord<>(lines, "all streams"));
             streams.start();
-            consumer.subscribe(List.of("counts"));
+            consumer.subscribe(List.of(output));
             Map<String, String> expected =
                     Map.of("all", "2", "streams", "2", "lead", "1", "to", "1", "the", "1", "sea", "1");
             while (!counts.equals(expected)) {
                 consumer.poll(POLL).forEach(record -> counts.put(record.key(), record.value()));
             }
+            var group =
+                    client.admin().groups().describe("wordcount-" + protocol).join();
+            assertThat(group.listing().type()).isEqualTo(protocol);
+            assertThat(group.members().getFirst().assigned()).hasSize(4);
         }
     }
 

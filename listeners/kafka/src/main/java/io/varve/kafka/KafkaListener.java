@@ -28,6 +28,8 @@ import io.varve.kafka.groups.OffsetDelete;
 import io.varve.kafka.groups.OffsetFetch;
 import io.varve.kafka.groups.ShareGroupDescribe;
 import io.varve.kafka.groups.ShareGroupHeartbeat;
+import io.varve.kafka.groups.StreamsGroupDescribe;
+import io.varve.kafka.groups.StreamsGroupHeartbeat;
 import io.varve.kafka.groups.SyncGroup;
 import io.varve.kafka.groups.TxnOffsetCommit;
 import io.varve.kafka.records.DescribeProducers;
@@ -176,6 +178,8 @@ public final class KafkaListener implements ClientListener {
                 .serve(ApiKeys.LIST_GROUPS, 0, 5, new ListGroups(broker))
                 .serve(ApiKeys.DESCRIBE_GROUPS, 0, 6, new DescribeGroups(broker))
                 .serve(ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1, new ConsumerGroupDescribe(broker))
+                .serve(ApiKeys.STREAMS_GROUP_HEARTBEAT, 0, 1, new StreamsGroupHeartbeat(broker))
+                .serve(ApiKeys.STREAMS_GROUP_DESCRIBE, 0, 1, new StreamsGroupDescribe(broker))
                 .serve(ApiKeys.DELETE_GROUPS, 0, 3, new DeleteGroups(broker));
     }
 

@@ -65,6 +65,8 @@ import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.StreamsGroupDescribeRequestData;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
@@ -137,6 +139,8 @@ class EveryRequestTest {
             new HeartbeatRequestData().setGroupId("g"),
             new LeaveGroupRequestData().setGroupId("g"),
             new ConsumerGroupHeartbeatRequestData().setGroupId("g"),
+            new StreamsGroupHeartbeatRequestData().setGroupId("g"),
+            new StreamsGroupDescribeRequestData().setGroupIds(List.of("g")),
             new OffsetCommitRequestData()
                     .setGroupId("g")
                     .setTopics(List.of(new OffsetCommitRequestData.OffsetCommitRequestTopic()

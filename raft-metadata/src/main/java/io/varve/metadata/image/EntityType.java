@@ -6,7 +6,8 @@ public enum EntityType {
     CLUSTER("cluster configs"),
     ROLE("members of roles"),
     CLIENT_QUOTA("client quotas"),
-    TOPIC_PREFIX("limits on prefixes of topic names");
+    TOPIC_PREFIX("limits on prefixes of topic names"),
+    GROUP("configs of consumer groups");
 
     private final String contents;
 

@@ -89,6 +89,12 @@ public record FeatureRange(int min, int max) {
     /** From this level on, a topic can have conditions on single keys (T31). */
     public static final int KEY_CONDITIONS = 15;
 
+    /** From this level on, there are Streams groups, and consumer groups have configs. */
+    public static final int STREAMS_GROUPS = 15;
+
+    /** From this level on, nodes ask each other for their clients. */
+    public static final int CLIENT_LISTS = 15;
+
     /** A node whose software supports this level knows the command {@code RaiseToBaseline}, whatever the cluster's level is. */
     public static final int SKIPPING_RAISE = 15;
 

@@ -259,8 +259,8 @@ public final class GroupConfigCatalog {
 
     /** Returns the message for an unknown config, which suggests the most similar name. */
     public static String unknown(int featureLevel, String name) {
-        if (name.startsWith("consumer.") || name.startsWith("streams.")) {
-            return "group config \"" + name + "\" is not supported, because only queues (share groups) have configs";
+        if (ConsumerGroupConfigs.covers(name)) {
+            return "group config \"" + name + "\" is for consumer groups, not for queues";
         }
         return "unknown group config \"" + name + "\", the nearest is \""
                 + TopicConfigCatalog.nearest(namesAt(featureLevel), name) + "\"";

@@ -4,7 +4,6 @@ package io.varve.metadata.machine;
 import static io.varve.metadata.image.FeatureRange.ACCESS;
 import static io.varve.metadata.image.FeatureRange.CLUSTER_COPIES;
 import static io.varve.metadata.image.FeatureRange.DATA_LOSS_NOTICES;
-import static io.varve.metadata.image.FeatureRange.ENTITY_CONFIGS;
 import static io.varve.metadata.image.FeatureRange.MIRRORING;
 import static io.varve.metadata.image.FeatureRange.MOVES;
 import static io.varve.metadata.image.FeatureRange.MQTT;
@@ -86,11 +85,7 @@ public final class CommandTable {
                     level(FeatureRange.SAFE_DEFAULTS),
                     anyNode(),
                     TopicCommands::markForQueues),
-            row(
-                    TopicPayloads.ALTER_ENTITY_CONFIGS,
-                    c -> EntityConfigCommands.enablesTiering(c) ? CLUSTER_COPIES : ENTITY_CONFIGS,
-                    anyNode(),
-                    EntityConfigCommands::alter),
+            row(TopicPayloads.ALTER_ENTITY_CONFIGS, FeatureLevels::neededBy, anyNode(), EntityConfigCommands::alter),
             // The state of partitions
             row(PartitionPayloads.ALTER_PARTITION, anyLevel(), only(AlterPartition::leader), PartitionCommands::alter),
             row(

@@ -4,6 +4,7 @@ package io.varve.metadata.machine;
 import io.varve.metadata.access.AclEntry;
 import io.varve.metadata.command.CommandBody;
 import io.varve.metadata.command.CommandBody.AddMqttRoute;
+import io.varve.metadata.command.CommandBody.AlterEntityConfigs;
 import io.varve.metadata.command.CommandBody.AlterReassignments;
 import io.varve.metadata.command.CommandBody.ChangeRules;
 import io.varve.metadata.command.CommandBody.ElectLeaders;
@@ -13,6 +14,7 @@ import io.varve.metadata.command.CommandBody.SetSlowness;
 import io.varve.metadata.command.MirrorCommand;
 import io.varve.metadata.image.BrokerImage;
 import io.varve.metadata.image.CommandResult;
+import io.varve.metadata.image.EntityType;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
@@ -56,6 +58,13 @@ public final class FeatureLevels {
 
     static int neededBy(SetSlowness c) {
         return c.slowness().filter(Slowness::isStall).isPresent() ? FeatureRange.STALLS : FeatureRange.SLOW_NODES;
+    }
+
+    static int neededBy(AlterEntityConfigs c) {
+        if (c.type() == EntityType.GROUP) {
+            return FeatureRange.STREAMS_GROUPS;
+        }
+        return EntityConfigCommands.enablesTiering(c) ? FeatureRange.CLUSTER_COPIES : FeatureRange.ENTITY_CONFIGS;
     }
 
     static int neededBy(ElectLeaders c) {

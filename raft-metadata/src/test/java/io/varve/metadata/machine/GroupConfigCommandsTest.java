@@ -76,7 +76,7 @@ class GroupConfigCommandsTest {
         "share.auto.offset.reset, by_duration:PT2562047788015215H, is not latest",
         "errors.deadletterqueue.topic.name, __consumer_offsets, not internal",
         "share.heartbeat.interval.ms, 15000, must be below share.session.timeout.ms = 15000",
-        "consumer.session.timeout.ms, 50000, only queues"
+        "consumer.session.timeout.ms, 50000, not for queues"
     })
     void shouldRefuseAWholeChangeWithOneInvalidConfig(String name, String value, String why) {
         var refusal = world.apply(set("q", Mode.MERGE, Map.of(name, value, "queue.locks", "stored")))

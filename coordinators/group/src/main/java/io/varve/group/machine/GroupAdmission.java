@@ -12,6 +12,7 @@ import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.coordinator.group.Group;
 import org.apache.kafka.coordinator.group.classic.ClassicGroup;
 import org.apache.kafka.coordinator.group.modern.consumer.ConsumerGroup;
+import org.apache.kafka.coordinator.group.streams.StreamsGroup;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,9 +57,16 @@ record GroupAdmission(KafkaState state, GroupHeap heap, CoordinatorMemory memory
     /** Checks a heartbeat of a consumer group or a share group. Only epoch 0 adds a member. */
     void requireMember(
             String group, String member, @Nullable String instance, int epoch, @Nullable List<String> topics) {
-        if (epoch == 0 && !isKnown(group, member, instance)) {
+        if (epoch == 0) {
             long subscribed = topics == null ? 0 : topics.size();
-            require(group, GroupHeap.MEMBER_BYTES + subscribed * GroupHeap.SUBSCRIBED_TOPIC_BYTES);
+            requireMember(group, member, instance, subscribed * GroupHeap.SUBSCRIBED_TOPIC_BYTES);
+        }
+    }
+
+    /** Checks a member that joins, and brings this many further bytes. */
+    void requireMember(String group, String member, @Nullable String instance, long bytes) {
+        if (!isKnown(group, member, instance)) {
+            require(group, GroupHeap.MEMBER_BYTES + bytes);
         }
     }
 
@@ -89,7 +97,8 @@ record GroupAdmission(KafkaState state, GroupHeap heap, CoordinatorMemory memory
         }
         return group.hasMember(member)
                 || (instance != null && group instanceof ClassicGroup classic && classic.hasStaticMember(instance))
-                || (instance != null && group instanceof ConsumerGroup consumer && consumer.hasStaticMember(instance));
+                || (instance != null && group instanceof ConsumerGroup consumer && consumer.hasStaticMember(instance))
+                || (instance != null && group instanceof StreamsGroup streams && streams.hasStaticMember(instance));
     }
 
     private void require(String group, long bytes) {

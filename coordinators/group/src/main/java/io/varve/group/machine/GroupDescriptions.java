@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.group.machine;
 
+import io.varve.coordinator.core.TopicsView;
 import io.varve.proto.v1.GroupDescription;
 import io.varve.proto.v1.GroupListing;
 import io.varve.proto.v1.GroupMember;
@@ -9,16 +10,25 @@ import io.varve.proto.v1.PartitionName;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
+import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
+import org.apache.kafka.common.message.StreamsGroupDescribeResponseData.Subtopology;
+import org.apache.kafka.common.message.StreamsGroupDescribeResponseData.TaskIds;
 import org.apache.kafka.common.protocol.types.SchemaException;
 
 /** What groups look like, in our spelling. */
 final class GroupDescriptions {
+    static final String STREAMS = "streams";
+
     private static final Comparator<GroupMember> ORDER = Comparator.comparing(GroupMember::getInstanceId)
             .thenComparing(GroupMember::getClientId)
             .thenComparing(GroupMember::getMemberId);
@@ -39,7 +49,7 @@ final class GroupDescriptions {
     static GroupState state(String name) {
         return switch (name.toLowerCase(Locale.ROOT)) {
             case "empty" -> GroupState.GROUP_STATE_EMPTY;
-            case "assigning", "preparingrebalance" -> GroupState.GROUP_STATE_ASSIGNING;
+            case "assigning", "preparingrebalance", "notready" -> GroupState.GROUP_STATE_ASSIGNING;
             case "reconciling", "completingrebalance" -> GroupState.GROUP_STATE_RECONCILING;
             case "stable" -> GroupState.GROUP_STATE_STABLE;
             case "dead" -> GroupState.GROUP_STATE_DEAD;
@@ -83,6 +93,54 @@ final class GroupDescriptions {
                         topic.partitions().forEach(p -> partitions.add(OffsetMessages.name(topic.topicName(), p))));
         partitions.sort(BY_NAME);
         return partitions;
+    }
+
+    static GroupDescription.Builder description(
+            StreamsGroupDescribeResponseData.DescribedGroup group, TopicsView known) {
+        Map<String, List<String>> sources = new HashMap<>();
+        for (var part : Objects.requireNonNullElse(group.topology().subtopologies(), List.<Subtopology>of())) {
+            List<String> topics = new ArrayList<>(part.sourceTopics());
+            part.repartitionSourceTopics().forEach(topic -> topics.add(topic.name()));
+            sources.put(part.subtopologyId(), topics);
+        }
+        List<String> subscribed = sources.values().stream()
+                .flatMap(List::stream)
+                .distinct()
+                .sorted()
+                .toList();
+        return GroupDescription.newBuilder()
+                .setGroup(group.groupId())
+                .setState(state(group.groupState()))
+                .setType(STREAMS)
+                .setEpoch(group.groupEpoch())
+                .setAssignor(group.members().isEmpty() ? "" : group.assignorName())
+                .addAllMembers(group.members().stream()
+                        .map(member -> GroupMember.newBuilder()
+                                .setMemberId(member.memberId())
+                                .setInstanceId(Objects.requireNonNullElse(member.instanceId(), ""))
+                                .setClientId(member.clientId())
+                                .setHost(host(member.clientHost()))
+                                .setEpoch(member.memberEpoch())
+                                .addAllSubscribedTopics(subscribed)
+                                .addAllAssigned(partitions(member.assignment().activeTasks(), sources, known))
+                                .addAllTarget(
+                                        partitions(member.targetAssignment().activeTasks(), sources, known))
+                                .build())
+                        .sorted(ORDER)
+                        .toList());
+    }
+
+    /** A task reads the partition of its number in each source topic of its subtopology that has one. */
+    private static List<PartitionName> partitions(
+            List<TaskIds> tasks, Map<String, List<String>> sources, TopicsView known) {
+        return tasks.stream()
+                .flatMap(some -> sources.getOrDefault(some.subtopologyId(), List.of()).stream()
+                        .flatMap(name -> Stream.ofNullable(known.topic(name)))
+                        .flatMap(topic -> some.partitions().stream()
+                                .filter(p -> p < topic.partitions())
+                                .map(p -> OffsetMessages.name(topic.name(), p))))
+                .sorted(BY_NAME)
+                .toList();
     }
 
     static GroupDescription.Builder description(DescribeGroupsResponseData.DescribedGroup group) {

@@ -30,6 +30,11 @@ import org.apache.kafka.coordinator.group.generated.ShareGroupMemberMetadataValu
 import org.apache.kafka.coordinator.group.generated.ShareGroupMetadataValue;
 import org.apache.kafka.coordinator.group.generated.ShareGroupStatePartitionMetadataValue;
 import org.apache.kafka.coordinator.group.generated.ShareGroupTargetAssignmentMemberValue;
+import org.apache.kafka.coordinator.group.generated.StreamsGroupCurrentMemberAssignmentValue;
+import org.apache.kafka.coordinator.group.generated.StreamsGroupMemberMetadataValue;
+import org.apache.kafka.coordinator.group.generated.StreamsGroupMetadataValue;
+import org.apache.kafka.coordinator.group.generated.StreamsGroupTargetAssignmentMemberValue;
+import org.apache.kafka.coordinator.group.generated.StreamsGroupTopologyValue;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.timeline.SnapshotRegistry;
 import org.apache.kafka.timeline.TimelineHashMap;
@@ -44,6 +49,12 @@ final class GroupHeap {
     static final int GROUP_BYTES = 400;
     static final int MEMBER_BYTES = 1000;
     static final int SUBSCRIBED_TOPIC_BYTES = 200;
+
+    /** A task of a Streams group is in two assignments and in the index of its owners. */
+    static final int TASK_BYTES = 256;
+
+    /** A topology is held as it was sent and as it was configured, each with several maps. */
+    static final int TOPOLOGY_FACTOR = 24;
 
     private static final int MODERN_GROUP_BYTES = 1500;
     private static final int MAP_BYTES = 200;
@@ -190,7 +201,8 @@ final class GroupHeap {
         long size = size(value, versioned.version());
         return switch (value) {
             case GroupMetadataValue classic -> size + (long) classic.members().size() * MEMBER_BYTES;
-            case ConsumerGroupMetadataValue _, ShareGroupMetadataValue _ -> MODERN_GROUP_BYTES;
+            case ConsumerGroupMetadataValue _, ShareGroupMetadataValue _, StreamsGroupMetadataValue _ ->
+                MODERN_GROUP_BYTES;
             case ConsumerGroupMemberMetadataValue member ->
                 size + MEMBER_BYTES + topicBytes(member.subscribedTopicNames());
             case ShareGroupMemberMetadataValue member ->
@@ -201,6 +213,10 @@ final class GroupHeap {
                     ShareGroupTargetAssignmentMemberValue _,
                     ShareGroupCurrentMemberAssignmentValue _,
                     ShareGroupStatePartitionMetadataValue _ -> size * ASSIGNMENT_FACTOR;
+            case StreamsGroupMemberMetadataValue _ -> 2 * (size + MEMBER_BYTES);
+            case StreamsGroupTopologyValue _ -> size * TOPOLOGY_FACTOR;
+            case StreamsGroupTargetAssignmentMemberValue _, StreamsGroupCurrentMemberAssignmentValue _ ->
+                2 * size * ASSIGNMENT_FACTOR;
             default -> size;
         };
     }

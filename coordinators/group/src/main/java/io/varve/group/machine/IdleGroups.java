@@ -25,6 +25,7 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.group.Group;
 import org.apache.kafka.coordinator.group.classic.ClassicGroup;
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupMemberMetadataKey;
+import org.apache.kafka.coordinator.group.generated.StreamsGroupMemberMetadataKey;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -91,6 +92,8 @@ public final class IdleGroups {
         /** Receives each record that is written after the load. */
         void written(CoordinatorRecord record) {
             if (record.key() instanceof ConsumerGroupMemberMetadataKey member) {
+                lastMemberMillis.put(member.groupId(), timers.wallMillis());
+            } else if (record.key() instanceof StreamsGroupMemberMetadataKey member) {
                 lastMemberMillis.put(member.groupId(), timers.wallMillis());
             }
         }

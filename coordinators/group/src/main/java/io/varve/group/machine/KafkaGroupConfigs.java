@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.group.machine;
 
-import io.varve.group.QueueConfigs;
+import io.varve.group.GroupConfigs;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -15,11 +15,11 @@ import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
 final class KafkaGroupConfigs extends GroupConfigManager {
     private static final int CACHED_MAX = 1000;
 
-    private final Supplier<QueueConfigs> configs;
+    private final Supplier<GroupConfigs> configs;
     /** Every heartbeat asks, and Kafka's class is expensive to create. */
-    private final Map<QueueConfigs.Timing, GroupConfig> cached = new HashMap<>();
+    private final Map<Map<String, String>, GroupConfig> cached = new HashMap<>();
 
-    KafkaGroupConfigs(GroupCoordinatorConfig node, ShareGroupConfig shares, Supplier<QueueConfigs> configs) {
+    KafkaGroupConfigs(GroupCoordinatorConfig node, ShareGroupConfig shares, Supplier<GroupConfigs> configs) {
         super(node, shares);
         this.configs = configs;
     }
@@ -29,13 +29,7 @@ final class KafkaGroupConfigs extends GroupConfigManager {
         if (cached.size() > CACHED_MAX) {
             cached.clear();
         }
-        return configs.get().timing(group).map(timing -> cached.computeIfAbsent(timing, KafkaGroupConfigs::config));
-    }
-
-    private static GroupConfig config(QueueConfigs.Timing timing) {
-        return new GroupConfig(Map.of(
-                GroupConfig.SHARE_SESSION_TIMEOUT_MS_CONFIG, timing.sessionMillis(),
-                GroupConfig.SHARE_HEARTBEAT_INTERVAL_MS_CONFIG, timing.heartbeatMillis(),
-                GroupConfig.SHARE_ASSIGNMENT_INTERVAL_MS_CONFIG, timing.assignmentIntervalMillis()));
+        Map<String, String> values = configs.get().of(group);
+        return values.isEmpty() ? Optional.empty() : Optional.of(cached.computeIfAbsent(values, GroupConfig::new));
     }
 }

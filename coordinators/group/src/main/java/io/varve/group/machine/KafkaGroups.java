@@ -12,8 +12,8 @@ import io.varve.coordinator.core.Timers;
 import io.varve.coordinator.core.TopicsChange;
 import io.varve.coordinator.core.TopicsView;
 import io.varve.group.GroupClient;
+import io.varve.group.GroupConfigs;
 import io.varve.group.GroupConflicts;
-import io.varve.group.QueueConfigs;
 import io.varve.proto.v1.CommitOffsetsRequest;
 import io.varve.proto.v1.CommitOffsetsResponse;
 import io.varve.proto.v1.CommittedOffset;
@@ -75,6 +75,7 @@ public final class KafkaGroups implements StateMachine {
     private final GroupCoordinatorShard groups;
     private final OffsetProducers producers;
     private final ShareGroups shares;
+    private final StreamsGroups streams;
     private final GroupHeap heap;
     private final GroupAdmission admission;
     private final PartialReleases releases;
@@ -93,10 +94,10 @@ public final class KafkaGroups implements StateMachine {
             Timers timers,
             Consumer<String> onGroupChanged,
             Map<Long, CoordinatorPosition> admitted,
-            Supplier<QueueConfigs> queues,
+            Supplier<GroupConfigs> configs,
             CoordinatorMemory memory,
             IdleGroups.OnLoop idleGroups) {
-        this.shares = new ShareGroups(this, snapshots, timers, queues);
+        this.shares = new ShareGroups(this, snapshots, timers, configs);
         this.producers = new OffsetProducers(name, admitted);
         this.timers = timers;
         this.onGroupChanged = onGroupChanged;
@@ -105,6 +106,7 @@ public final class KafkaGroups implements StateMachine {
         KafkaState state = new KafkaState(groups);
         this.heap = new GroupHeap(state, snapshots, timers);
         this.admission = new GroupAdmission(state, heap, memory);
+        this.streams = new StreamsGroups(this, state);
         this.releases = new PartialReleases(state);
         this.evictions = new Evictions(state, timers);
         this.idle = idleGroups.node().new Shard(idleGroups, this, state, heap, timers);
@@ -134,6 +136,10 @@ public final class KafkaGroups implements StateMachine {
 
     public ShareGroups shares() {
         return shares;
+    }
+
+    public StreamsGroups streams() {
+        return streams;
     }
 
     TopicsView topics() {
@@ -330,8 +336,12 @@ public final class KafkaGroups implements StateMachine {
     /** @param members by member id or instance id; none for all */
     public Step<List<RemoveMemberResult>> remove(GroupClient caller, String group, List<String> members) {
         GroupDescription.Builder now = describe(group, SnapshotRegistry.LATEST_EPOCH);
+        List<String> names = members.isEmpty() ? MemberMessages.ids(now) : members;
+        if (now.getType().equals(GroupDescriptions.STREAMS)) {
+            return streams.remove(caller, now, names);
+        }
         List<LeaveGroupRequestData.MemberIdentity> leaving = new ArrayList<>();
-        for (String member : members.isEmpty() ? MemberMessages.ids(now) : members) {
+        for (String member : names) {
             boolean isStatic = now.getMembersList().stream()
                     .anyMatch(one -> one.getInstanceId().equals(member));
             leaving.add(new LeaveGroupRequestData.MemberIdentity()
@@ -441,6 +451,10 @@ public final class KafkaGroups implements StateMachine {
                 groups.consumerGroupDescribe(List.of(group), offset).get(0);
         if (described.errorCode() == Errors.NONE.code()) {
             return evictions.addTo(GroupDescriptions.description(described));
+        }
+        var application = streams.describe(group, offset);
+        if (application.errorCode() == Errors.NONE.code()) {
+            return GroupDescriptions.description(application, topics.view());
         }
         DescribeGroupsResponseData.DescribedGroup classic = groups.describeGroups(
                         new KafkaCaller(GroupClient.NODE, ApiKeys.DESCRIBE_GROUPS), List.of(group), offset)

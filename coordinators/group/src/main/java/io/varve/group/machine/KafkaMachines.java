@@ -4,8 +4,8 @@ package io.varve.group.machine;
 import com.yammer.metrics.core.MetricsRegistry;
 import io.varve.coordinator.core.CoordinatorMemory;
 import io.varve.coordinator.core.Timers;
+import io.varve.group.GroupConfigs;
 import io.varve.group.GroupSettings;
-import io.varve.group.QueueConfigs;
 import io.varve.record.CoordinatorPosition;
 import java.util.HashMap;
 import java.util.List;
@@ -35,7 +35,7 @@ public final class KafkaMachines {
     private final CoordinatorMemory memory;
     private final IdleGroups.OnLoop idle;
     private final Consumer<String> onGroupChanged;
-    private volatile QueueConfigs queues = QueueConfigs.NONE; // volatile: set by the thread that starts the node
+    private volatile GroupConfigs configs = GroupConfigs.NONE; // volatile: set by the thread that starts the node
     private final GroupCoordinatorConfig config;
     private final GroupConfigManager groupConfigs;
     /** By shard and producer id; see {@link OffsetProducers}. Confined to the coordinator's loop. */
@@ -55,58 +55,44 @@ public final class KafkaMachines {
                 properties,
                 false);
         this.config = new GroupCoordinatorConfig(all);
-        this.groupConfigs = new KafkaGroupConfigs(config, new ShareGroupConfig(all), () -> queues);
+        this.groupConfigs = new KafkaGroupConfigs(config, new ShareGroupConfig(all), () -> configs);
     }
 
-    public void readQueueConfigsFrom(QueueConfigs source) {
-        queues = source;
+    public void readConfigsFrom(GroupConfigs source) {
+        configs = source;
     }
 
     private static Map<String, Object> properties(GroupSettings settings) {
-        int session = (int) settings.sessionTimeout().toMillis();
-        int heartbeat = (int) settings.heartbeatInterval().toMillis();
         Map<String, Object> p = new HashMap<>();
-        p.put(GroupCoordinatorConfig.CONSUMER_GROUP_SESSION_TIMEOUT_MS_CONFIG, session);
-        p.put(GroupCoordinatorConfig.CONSUMER_GROUP_MIN_SESSION_TIMEOUT_MS_CONFIG, session);
-        p.put(GroupCoordinatorConfig.CONSUMER_GROUP_MAX_SESSION_TIMEOUT_MS_CONFIG, session);
-        p.put(GroupCoordinatorConfig.CONSUMER_GROUP_HEARTBEAT_INTERVAL_MS_CONFIG, heartbeat);
-        p.put(GroupCoordinatorConfig.CONSUMER_GROUP_MIN_HEARTBEAT_INTERVAL_MS_CONFIG, heartbeat);
-        p.put(GroupCoordinatorConfig.CONSUMER_GROUP_MAX_HEARTBEAT_INTERVAL_MS_CONFIG, heartbeat);
-        p.put(GroupCoordinatorConfig.GROUP_INITIAL_REBALANCE_DELAY_MS_CONFIG, (int)
-                settings.classic().initialRebalanceDelay().toMillis());
-        p.put(GroupCoordinatorConfig.CONSUMER_GROUP_MAX_SIZE_CONFIG, settings.membersMax());
+        for (String type : List.of("group.consumer.", "group.share.", "group.streams.")) {
+            for (String bound : List.of("", "min.", "max.")) {
+                p.put(type + bound + "session.timeout.ms", (int)
+                        settings.sessionTimeout().toMillis());
+                p.put(type + bound + "heartbeat.interval.ms", (int)
+                        settings.heartbeatInterval().toMillis());
+            }
+            p.put(type + "max.size", settings.membersMax());
+            // An assignment is made at once, and by the operation that asks for it.
+            p.put(type + "assignment.interval.ms", 0);
+            p.put(type + "assignor.offload.enable", false);
+        }
+        int delay = (int) settings.classic().initialRebalanceDelay().toMillis();
+        p.put(GroupCoordinatorConfig.GROUP_INITIAL_REBALANCE_DELAY_MS_CONFIG, delay);
+        p.put(GroupCoordinatorConfig.STREAMS_GROUP_INITIAL_REBALANCE_DELAY_MS_CONFIG, delay);
         p.put(GroupCoordinatorConfig.GROUP_MAX_SIZE_CONFIG, settings.membersMax());
         p.put(
                 GroupCoordinatorConfig.CONSUMER_GROUP_ASSIGNORS_CONFIG,
                 List.of(ShrinkSafeUniformAssignor.class.getName(), "range"));
-        // An assignment is made at once, and by the operation that asks for it.
-        p.put(GroupCoordinatorConfig.CONSUMER_GROUP_ASSIGNMENT_INTERVAL_MS_CONFIG, 0);
-        p.put(GroupCoordinatorConfig.CONSUMER_GROUP_ASSIGNOR_OFFLOAD_ENABLE_CONFIG, false);
         p.put(GroupCoordinatorConfig.OFFSETS_RETENTION_MINUTES_CONFIG, (int)
                 Math.max(1, settings.offsetsRetention().toMinutes()));
         p.put(
                 GroupCoordinatorConfig.OFFSETS_RETENTION_CHECK_INTERVAL_MS_CONFIG,
                 settings.expiryCheck().toMillis());
-        putShareProperties(p, settings);
-        return p;
-    }
-
-    /** Share groups have the timing of consumer groups, unless their configs set another. */
-    private static void putShareProperties(Map<String, Object> p, GroupSettings settings) {
-        int session = (int) settings.sessionTimeout().toMillis();
-        int heartbeat = (int) settings.heartbeatInterval().toMillis();
-        p.put(GroupCoordinatorConfig.SHARE_GROUP_SESSION_TIMEOUT_MS_CONFIG, session);
-        p.put(GroupCoordinatorConfig.SHARE_GROUP_MIN_SESSION_TIMEOUT_MS_CONFIG, session);
-        p.put(GroupCoordinatorConfig.SHARE_GROUP_MAX_SESSION_TIMEOUT_MS_CONFIG, session);
-        p.put(GroupCoordinatorConfig.SHARE_GROUP_HEARTBEAT_INTERVAL_MS_CONFIG, heartbeat);
-        p.put(GroupCoordinatorConfig.SHARE_GROUP_MIN_HEARTBEAT_INTERVAL_MS_CONFIG, heartbeat);
-        p.put(GroupCoordinatorConfig.SHARE_GROUP_MAX_HEARTBEAT_INTERVAL_MS_CONFIG, heartbeat);
         p.put(GroupCoordinatorConfig.SHARE_GROUP_MAX_SIZE_CONFIG, Math.min(SHARE_MEMBERS_MAX, settings.membersMax()));
-        p.put(GroupCoordinatorConfig.SHARE_GROUP_ASSIGNMENT_INTERVAL_MS_CONFIG, 0);
-        p.put(GroupCoordinatorConfig.SHARE_GROUP_ASSIGNOR_OFFLOAD_ENABLE_CONFIG, false);
         p.put(GroupCoordinatorConfig.SHARE_GROUP_INITIALIZE_RETRY_INTERVAL_MS_CONFIG, INITIALIZE_RETRY_MILLIS);
         // Only Kafka's own runtime uses this timeout, but it is also the least retry interval.
         p.put(GroupCoordinatorConfig.OFFSET_COMMIT_TIMEOUT_MS_CONFIG, INITIALIZE_RETRY_MILLIS);
+        return p;
     }
 
     /** An empty state. */
@@ -128,7 +114,7 @@ public final class KafkaMachines {
                 shardTimers,
                 onGroupChanged,
                 admitted.computeIfAbsent(partition, absent -> new HashMap<>()),
-                () -> queues,
+                () -> configs,
                 memory,
                 idle);
     }

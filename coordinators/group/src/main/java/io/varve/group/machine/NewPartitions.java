@@ -31,6 +31,7 @@ import org.apache.kafka.coordinator.group.OffsetAndMetadata;
 import org.apache.kafka.coordinator.group.classic.ClassicGroup;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
 import org.apache.kafka.coordinator.group.modern.consumer.ConsumerGroup;
+import org.apache.kafka.coordinator.group.streams.StreamsGroup;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -131,6 +132,11 @@ final class NewPartitions {
             consumer.subscribedRegularExpressions()
                     .keySet()
                     .forEach(regex -> topics.addAll(patterns.meant(regex, groups.topics())));
+        } else if (group instanceof StreamsGroup streams && !streams.isEmpty()) {
+            // Streams reads its repartition topics from their start in any case.
+            streams.topology()
+                    .ifPresent(topology ->
+                            topology.subtopologies().values().forEach(part -> topics.addAll(part.sourceTopics())));
         }
         return topics;
     }

@@ -6,9 +6,9 @@ import io.varve.coordinator.core.Done;
 import io.varve.coordinator.core.Step;
 import io.varve.coordinator.core.Timers;
 import io.varve.group.GroupClient;
+import io.varve.group.GroupConfigs;
 import io.varve.group.GroupConflicts;
 import io.varve.group.GroupUse;
-import io.varve.group.QueueConfigs;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -45,12 +45,12 @@ public final class ShareGroups {
 
     private final KafkaGroups groups;
     private final Timers timers;
-    private final Supplier<QueueConfigs> configs;
+    private final Supplier<GroupConfigs> configs;
     private final TimelineHashSet<String> ids;
     /** Every topic that some share group may have initialized. */
     private final Set<Uuid> topics = new HashSet<>();
 
-    ShareGroups(KafkaGroups groups, SnapshotRegistry snapshots, Timers timers, Supplier<QueueConfigs> configs) {
+    ShareGroups(KafkaGroups groups, SnapshotRegistry snapshots, Timers timers, Supplier<GroupConfigs> configs) {
         this.groups = groups;
         this.timers = timers;
         this.configs = configs;
@@ -86,6 +86,10 @@ public final class ShareGroups {
         if (consumer.errorCode() == Errors.NONE.code()) {
             return new GroupUse(GroupUse.Type.CONSUMER, consumer.members().size());
         }
+        var application = groups.streams().describe(group, offset);
+        if (application.errorCode() == Errors.NONE.code()) {
+            return new GroupUse(GroupUse.Type.CONSUMER, application.members().size());
+        }
         var caller = new KafkaCaller(GroupClient.NODE, ApiKeys.DESCRIBE_GROUPS);
         var classic =
                 groups.shard().describeGroups(caller, List.of(group), offset).get(0);
@@ -96,7 +100,7 @@ public final class ShareGroups {
 
     /** A queue has a share group, or configs. A consumer group that exists keeps its name, whatever configs there are. */
     boolean isQueue(String group) {
-        return ids.contains(group) || (configs.get().has(group) && !isConsumerGroup(group));
+        return ids.contains(group) || (configs.get().isQueue(group) && !isConsumerGroup(group));
     }
 
     private boolean isConsumerGroup(String group) {

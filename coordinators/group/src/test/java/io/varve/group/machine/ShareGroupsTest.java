@@ -4,10 +4,10 @@ package io.varve.group.machine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.varve.group.GroupClient;
+import io.varve.group.GroupConfigs;
 import io.varve.group.GroupConflicts;
 import io.varve.group.GroupSettings;
 import io.varve.group.GroupUse;
-import io.varve.group.QueueConfigs;
 import io.varve.group.machine.TestLog.Asked;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.GroupListing;
@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData.AlterShareGroupOffsetsRequestPartition;
@@ -37,21 +36,21 @@ class ShareGroupsTest {
     private static final KafkaCaller CALLER = new KafkaCaller(GroupClient.NODE, ApiKeys.SHARE_GROUP_HEARTBEAT);
     private static final GroupUse EMPTY_SHARE_GROUP = new GroupUse(GroupUse.Type.SHARE, 0);
 
-    private final Map<String, Optional<QueueConfigs.Timing>> configs = new HashMap<>();
+    private final Map<String, Map<String, String>> configs = new HashMap<>();
     private final Map<String, Integer> epochs = new HashMap<>();
     private TestLog log = new TestLog();
 
     @BeforeEach
     void lead() {
-        log.machines.readQueueConfigsFrom(new QueueConfigs() {
+        log.machines.readConfigsFrom(new GroupConfigs() {
             @Override
-            public boolean has(String group) {
+            public boolean isQueue(String group) {
                 return configs.containsKey(group);
             }
 
             @Override
-            public Optional<Timing> timing(String group) {
-                return configs.getOrDefault(group, Optional.empty());
+            public Map<String, String> of(String group) {
+                return configs.getOrDefault(group, Map.of());
             }
         });
         log.topic("mails", 2);
@@ -150,7 +149,7 @@ class ShareGroupsTest {
 
     @Test
     void shouldRemoveASilentMemberAfterTheSessionTimeoutOfItsGroup() {
-        configs.put("q", Optional.of(new QueueConfigs.Timing(40_000, 7000, 0)));
+        configs.put("q", Map.of("share.session.timeout.ms", "40000", "share.heartbeat.interval.ms", "7000"));
         join("a");
         assertThat(beat("a").heartbeatIntervalMs()).isEqualTo(7000);
 
@@ -210,7 +209,7 @@ class ShareGroupsTest {
 
     @Test
     void shouldRefuseConsumersUnderANameThatHasConfigs() {
-        configs.put("q", Optional.empty());
+        configs.put("q", Map.of());
         assertConsumersAreRefused();
         assertThat(use()).isEqualTo(GroupUse.NONE);
     }
@@ -243,7 +242,7 @@ class ShareGroupsTest {
     @Test
     void shouldLetAnExistingConsumerGroupContinueWhenItsNameGetsConfigs() {
         log.join("q", "c", "mails").get();
-        configs.put("q", Optional.of(new QueueConfigs.Timing(40_000, 7000, 0)));
+        configs.put("q", Map.of("share.session.timeout.ms", "40000", "share.heartbeat.interval.ms", "7000"));
 
         assertThat(log.join("q", "d", "mails").get().getHeartbeatIntervalMs()).isEqualTo(1000);
     }

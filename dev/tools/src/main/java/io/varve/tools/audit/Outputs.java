@@ -21,7 +21,7 @@ public final class Outputs {
     private final long[] balances = Transfer.openingBalances();
 
     Outputs(String workload) {
-        counting = workload.equals("streams") || workload.equals("flink");
+        counting = workload.startsWith("streams") || workload.equals("flink");
         bank = workload.equals("bank");
         perInput = bank ? 2 : 1;
     }

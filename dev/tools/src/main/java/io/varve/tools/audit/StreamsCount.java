@@ -17,8 +17,11 @@ public final class StreamsCount {
         settings.setProperty("state.dir", args[1]);
         settings.setProperty("application.id", "count");
         settings.setProperty("processing.guarantee", "exactly_once_v2");
-        // A static member replaces its killed predecessor without waiting for the session timeout.
-        settings.setProperty("group.instance.id", "count");
+        settings.setProperty("group.protocol", System.getProperty("group.protocol", "classic"));
+        if (settings.get("group.protocol").equals("classic")) {
+            // Such a static member replaces its killed predecessor without waiting for the session timeout.
+            settings.setProperty("group.instance.id", "count");
+        }
         // Without a cache, every update of the store is written to the output.
         settings.setProperty("statestore.cache.max.bytes", "0");
         settings.setProperty("default.key.serde", Serdes.StringSerde.class.getName());

@@ -3,7 +3,6 @@ package io.varve.kafka.topics;
 
 import io.varve.broker.Broker;
 import io.varve.broker.admin.ConfigAdmin;
-import io.varve.broker.admin.GroupConfigAdmin;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Futures;
 import io.varve.kafka.wire.Apis;
@@ -169,12 +168,10 @@ public record AlterConfigs(Broker broker) {
         if (one.name().isEmpty()) {
             throw Errors.INVALID_REQUEST.exception("there are no default configs for all groups: name a group");
         }
-        GroupConfigRequests.Change change = one.groupChange().get();
-        GroupConfigAdmin groups = broker.admin().groupConfigs();
-        var altered = change.replaces()
-                ? groups.replace(call.caller(), one.name(), change.set(), validateOnly)
-                : groups.alter(call.caller(), one.name(), change.set(), change.unset(), validateOnly);
-        return resultOf(one, altered);
+        return resultOf(
+                one,
+                GroupConfigRequests.apply(
+                        broker, call.caller(), one.name(), one.groupChange().get(), validateOnly));
     }
 
     private CompletableFuture<Result> alterBroker(Call call, Wanted one, boolean validateOnly) {

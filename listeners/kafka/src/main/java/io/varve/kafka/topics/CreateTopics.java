@@ -3,6 +3,7 @@ package io.varve.kafka.topics;
 
 import io.varve.broker.Broker;
 import io.varve.broker.error.BrokerException;
+import io.varve.broker.security.Caller;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.DuplicateNames;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableReplicaAssignment;
@@ -38,8 +40,13 @@ public record CreateTopics(Broker broker) implements Handler<CreateTopicsRequest
 
     @Override
     public void handle(Call call, CreateTopicsRequestData request) {
+        call.answer(create(call.caller(), request));
+    }
+
+    /** Each topic has its own result. */
+    public CompletableFuture<CreateTopicsResponseData> create(Caller caller, CreateTopicsRequestData request) {
         CreateTopicsResponseData answer = new CreateTopicsResponseData();
-        var batch = broker.admin().topics().createEach(call.caller(), request.validateOnly());
+        var batch = broker.admin().topics().createEach(caller, request.validateOnly());
         Set<String> twice = DuplicateNames.of(request.topics().stream().map(CreatableTopic::name));
         twice.forEach(name ->
                 answer.topics().add(refused(name, Errors.INVALID_REQUEST, "topic " + name + " is named twice")));
@@ -55,11 +62,11 @@ public record CreateTopics(Broker broker) implements Handler<CreateTopicsRequest
                 answer.topics().add(refused(topic.name(), error.error(), error.message()));
             }
         }
-        call.answer(batch.submit().thenApply(results -> {
+        return batch.submit().thenApply(results -> {
             results.forEach(result ->
                     answer.topics().add(result(result, Objects.requireNonNull(submitted.get(result.getName())))));
             return answer;
-        }));
+        });
     }
 
     private NewTopic translate(CreatableTopic topic) {

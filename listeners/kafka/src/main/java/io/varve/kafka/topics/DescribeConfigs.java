@@ -87,10 +87,10 @@ public record DescribeConfigs(Broker broker) implements Handler<DescribeConfigsR
     }
 
     /** As in Kafka, a group that does not exist has the defaults. */
-    private static DescribeConfigsResult group(MetadataImage image, String name) {
+    private DescribeConfigsResult group(MetadataImage image, String name) {
         return name.isEmpty()
                 ? refused(Errors.INVALID_REQUEST, "there are no default configs for all groups: name a group")
-                : result(GroupConfigRequests.values(image, name));
+                : result(GroupConfigRequests.values(broker, image, name));
     }
 
     private static DescribeConfigsResult result(List<TopicConfigValues.Value> values) {

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.topics;
 
+import com.google.common.collect.Sets;
 import io.varve.broker.Broker;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Handler;
+import io.varve.metadata.image.EntityType;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.proto.v1.Resource;
 import java.util.List;
@@ -26,7 +28,10 @@ public record ListConfigResources(Broker broker) implements Handler<ListConfigRe
             image.brokers().keySet().forEach(id -> add(answer, Type.BROKER, id.toString()));
         }
         if (call.version() > 0 && isAsked(request, Type.GROUP)) {
-            image.groupConfigs().keySet().forEach(group -> add(answer, Type.GROUP, group));
+            Sets.union(
+                            image.groupConfigs().keySet(),
+                            image.entityConfigs().all(EntityType.GROUP).keySet())
+                    .forEach(group -> add(answer, Type.GROUP, group));
         }
         call.answer(answer);
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.kafka.wire;
 
+import io.varve.metadata.image.FeatureRange;
 import java.util.UUID;
 import java.util.function.IntSupplier;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
@@ -12,11 +13,12 @@ import org.apache.kafka.common.message.ApiVersionsResponseData.SupportedFeatureK
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
 
-/** Tells a client which requests this node serves, and which versions of transactions and share groups the cluster uses. */
+/** Tells a client which requests this node serves, and which versions of transactions, share groups and Streams groups the cluster uses. */
 public record ApiVersions(Apis apis, UUID clusterId, int nodeId, IntSupplier featureLevel)
         implements Handler<ApiVersionsRequestData> {
     private static final String TRANSACTION_VERSION = "transaction.version";
     private static final String SHARE_VERSION = "share.version";
+    private static final String STREAMS_VERSION = "streams.version";
     private static final short V1 = 1;
     private static final short V2 = 2;
 
@@ -50,17 +52,22 @@ public record ApiVersions(Apis apis, UUID clusterId, int nodeId, IntSupplier fea
                     "the client expects node %d of cluster %s, but this is node %d of cluster %s"
                             .formatted(request.nodeId(), request.clusterId(), nodeId, Ids.kafka(clusterId)));
         }
-        call.connection().setNamedSoftware(!request.clientSoftwareName().isEmpty());
+        call.connection().setSoftware(request.clientSoftwareName(), request.clientSoftwareVersion());
         ApiVersionsResponseData response = answer(apis);
         if (call.version() >= FIRST_VERSION_WITH_LEVEL_ZERO) {
             response.supportedFeatures()
                     .add(new SupportedFeatureKey().setName(TRANSACTION_VERSION).setMaxVersion(V2));
             response.supportedFeatures()
-                    .add(new SupportedFeatureKey().setName(SHARE_VERSION).setMaxVersion(V1));
+                    .add(new SupportedFeatureKey().setName(SHARE_VERSION).setMaxVersion(V2));
+            response.supportedFeatures()
+                    .add(new SupportedFeatureKey().setName(STREAMS_VERSION).setMaxVersion(V1));
         }
         response.setFinalizedFeaturesEpoch(featureLevel.getAsInt());
         response.finalizedFeatures().add(finalized(TRANSACTION_VERSION, V2));
-        response.finalizedFeatures().add(finalized(SHARE_VERSION, V1));
+        response.finalizedFeatures().add(finalized(SHARE_VERSION, V2));
+        if (featureLevel.getAsInt() >= FeatureRange.STREAMS_GROUPS) {
+            response.finalizedFeatures().add(finalized(STREAMS_VERSION, V1));
+        }
         call.answer(response);
     }
 
