@@ -18,7 +18,11 @@ import io.varve.queue.core.Ack;
 import io.varve.queue.core.Grant;
 import io.varve.queue.core.QueueCore.Departure;
 import io.varve.queue.core.QueuePartition;
+import io.varve.queue.leader.OpenCore;
 import io.varve.queue.leader.WorkerSession;
+import io.varve.replication.OffsetAnswer;
+import io.varve.replication.Partition;
+import io.varve.replication.ReadIsolation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -59,6 +63,9 @@ public final class QueueSession {
 
     /** While the read budget is short, a session that has sent everything may take this much. */
     private static final long SCARCE_BYTES = 64 << 10;
+
+    private static final int TOP_UP_CHECKS = 200;
+    private static final long TOP_UP_PAUSE_NANOS = 250_000;
 
     private static final int SESSIONS_PER_ACK_LIMIT = 4;
 
@@ -154,15 +161,50 @@ public final class QueueSession {
             int maxRecords, int maxBytes, Duration maxWait, boolean finishesBatch, int lockMillis) {
         var request = new WorkerSession.Fetch(maxRecords, maxBytes, maxWait.toMillis(), finishesBatch, lockMillis);
         CompletableFuture<List<AcquiredRecords>> result = new CompletableFuture<>();
-        loop.post(() -> worker.fetch(request, fetched -> {
+        Runnable fetch = () -> worker.fetch(request, fetched -> {
             List<AcquiredRecords> records = fetched.stream()
                     .map(one -> toSend(one.partition(), one.grant()))
                     .toList();
             if (!result.complete(records)) { // The caller has cancelled the future.
                 records.forEach(this::giveBack);
             }
-        }));
+        });
+        loop.post(() -> afterEarlierWrites(maxRecords, new HashMap<>(), TOP_UP_CHECKS, fetch));
         return result;
+    }
+
+    /**
+     * A record reaches its queue a moment after its producer's acknowledgement. A fetch that followed the acknowledgement could return
+     * only older records, so it briefly waits for what was committed before it.
+     */
+    private void afterEarlierWrites(
+            int records, Map<QueuePartition, CompletableFuture<Long>> ends, int checksLeft, Runnable fetch) {
+        boolean isBehind = false;
+        for (var read : worker.toppingUp(records).entrySet()) {
+            long head = read.getValue();
+            var end = ends.computeIfAbsent(read.getKey().partition(), _ -> readableEnd(read.getKey(), head));
+            long unread = end.getNow(head + 1) - head;
+            isBehind |=
+                    unread > 0 && unread <= records; // A backlog on a slow disk must not delay the other partitions.
+        }
+        if (isBehind && checksLeft > 0) {
+            loop.schedule(TOP_UP_PAUSE_NANOS, () -> afterEarlierWrites(records, ends, checksLeft - 1, fetch));
+        } else {
+            fetch.run();
+        }
+    }
+
+    /** The partition publishes its offsets after the acknowledgements of a turn, so only its loop knows the end. An idle one is not asked. */
+    private CompletableFuture<Long> readableEnd(OpenCore core, long head) {
+        Partition log = node.data
+                .lookup()
+                .find(core.partition().topicId(), core.partition().partition());
+        if (log == null || (log.logEndOffset() <= head && !core.hasReadyRecords())) {
+            return CompletableFuture.completedFuture(head);
+        }
+        boolean isCommitted = core.leadership().settings().mode().readsCommitted();
+        return log.end(isCommitted ? ReadIsolation.COMMITTED : ReadIsolation.UNCOMMITTED)
+                .handle((answer, _) -> answer instanceof OffsetAnswer.Found found ? found.offset() : head);
     }
 
     private void giveBack(AcquiredRecords records) {
@@ -344,6 +386,7 @@ public final class QueueSession {
         client.require(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, queue);
         TopicImage topic = node.topic(partition);
         client.require(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic.name());
+        client.activity().in(topic.name());
         return QueueRequestChecks.requireOrdinary(topic);
     }
 
@@ -357,6 +400,10 @@ public final class QueueSession {
         }
         int size = batches.readableBytes();
         caller.consumed(size);
+        node.image
+                .get()
+                .topic(partition.topicId())
+                .ifPresent(topic -> caller.activity().in(topic.name()).consumed(size));
         unflushedBytes.addAndGet(size);
         reads.sending(size);
         return new AcquiredRecords(

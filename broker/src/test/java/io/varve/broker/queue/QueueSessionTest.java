@@ -74,6 +74,20 @@ class QueueSessionTest extends QueueFixture {
     }
 
     @Test
+    void shouldIncludeTheRecordThatWasWrittenJustBeforeAFetch() {
+        start();
+        node.fill(0, 1, 10);
+        TestWorker worker = worker();
+        worker.drain(1);
+
+        for (int round = 0; round < 100; round++) {
+            node.fill(0, 1, 10);
+            node.fill(0, 1, 10);
+            assertThat(worker.fetch(10).offsets()).hasSize(2);
+        }
+    }
+
+    @Test
     void shouldDeliverAgainOnlyWhatWasNotAccepted() {
         start();
         var noPause = new TreeMap<>(Map.of("queue.default.queue.backoff.ms", "0"));

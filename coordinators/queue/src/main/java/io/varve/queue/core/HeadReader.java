@@ -59,6 +59,11 @@ final class HeadReader {
         epochs.put(offset - 1, lastReadEpoch);
     }
 
+    /** Whether the records after {@link #endOffset} arrive without a further request, if there are any. */
+    boolean isReading() {
+        return isOpen && creditBytes > 0;
+    }
+
     /** Whether an event comes from the reader that is open now. */
     boolean isCurrent(int number) {
         return isOpen && number == reader;

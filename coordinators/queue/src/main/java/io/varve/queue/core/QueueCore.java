@@ -224,6 +224,15 @@ public final class QueueCore {
         }
     }
 
+    /** If fewer records than these are ready, returns the offset from which the core is reading more. Otherwise it returns -1. */
+    public long topsUpFrom(int records) {
+        return phase == Phase.OPEN && head.isReading() && table.readyRecords() < records ? head.endOffset() : -1;
+    }
+
+    public boolean hasReadyRecords() {
+        return table.readyRecords() > 0;
+    }
+
     public boolean hasWorkers() {
         return dispatcher.workerCount() > 0;
     }

@@ -101,6 +101,10 @@ public final class OpenCore {
         }
     }
 
+    public boolean hasReadyRecords() {
+        return core().hasReadyRecords();
+    }
+
     QueueCore core() {
         return Objects.requireNonNull(core);
     }

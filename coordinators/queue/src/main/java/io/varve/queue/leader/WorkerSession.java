@@ -129,6 +129,18 @@ public final class WorkerSession {
         }
     }
 
+    /** Returns the partitions that have fewer ready records than these, each with the offset from which more are being read. */
+    public Map<OpenCore, Long> toppingUp(int records) {
+        Map<OpenCore, Long> offsets = new HashMap<>();
+        for (Attachment attachment : attachments.values()) {
+            long offset = attachment.isPaused ? -1 : attachment.core().core().topsUpFrom(records);
+            if (offset >= 0) {
+                offsets.put(attachment.core(), offset);
+            }
+        }
+        return offsets;
+    }
+
     /**
      * Takes records once, with at most one grant from each partition. The reply comes at the end of the first turn that has records or in which a
      * partition was detached, or when the wait is over. A fetch that is still waiting is answered first.
