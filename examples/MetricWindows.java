@@ -21,7 +21,7 @@ import org.apache.kafka.streams.kstream.Consumed;
 import org.apache.kafka.streams.kstream.Suppressed;
 import org.apache.kafka.streams.kstream.TimeWindows;
 
-// needs: org.apache.kafka:kafka-streams:4.3.1
+// needs: org.apache.kafka:kafka-streams:4.4.0
 
 /**
  * Windowed aggregation with unmodified Kafka Streams: prints the latency of each service's slowest request per minute,

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.connect.cli.ConnectStandalone;
 
-// needs: org.apache.kafka:connect-runtime:4.3.1 org.apache.kafka:connect-file:4.3.1
+// needs: org.apache.kafka:connect-runtime:4.4.0 org.apache.kafka:connect-file:4.4.0
 
 /**
  * A data pipeline with unmodified Kafka Connect: a shop writes orders to a file, and a warehouse receives them in

@@ -25,7 +25,7 @@ import org.eclipse.paho.client.mqttv3.MqttClient;
 import org.eclipse.paho.client.mqttv3.MqttException;
 import org.eclipse.paho.client.mqttv3.persist.MemoryPersistence;
 
-// needs: org.apache.kafka:kafka-streams:4.3.1 org.eclipse.paho:org.eclipse.paho.client.mqttv3:1.2.5
+// needs: org.apache.kafka:kafka-streams:4.4.0 org.eclipse.paho:org.eclipse.paho.client.mqttv3:1.2.5
 
 /**
  * Sensors publish temperatures over MQTT, Kafka Streams computes each room's maximum per minute, and a command goes back

@@ -14,7 +14,7 @@
 
   <properties>
     <!-- The release whose tests run. dev/kafka/tests reads it. -->
-    <kafka.version>4.3.1</kafka.version>
+    <kafka.version>4.4.0</kafka.version>
   </properties>
 
   <!-- These are only for the compiler. dev/kafka/tests fetches the suites with their dependencies. -->

@@ -9,6 +9,7 @@ prepare_application() { # sets the array $program to its command
   mkdir "$work/tmp" # A killed process leaves its temporary files behind.
   case $workload in
     streams) tool_command program "${options[@]}" StreamsCount ;;
+    streams-group) tool_command program "${options[@]}" -Dgroup.protocol=streams StreamsCount ;;
     bank) tool_command program "${options[@]}" Bank ;;
     native) tool_command program "${options[@]}" NativeCopy ;;
     flink)
@@ -21,7 +22,7 @@ prepare_application() { # sets the array $program to its command
       tool_command program --class-path "$libraries/*" "${options[@]}" SpringCopy
       ;;
     connect)
-      libraries=$(jars transaction-run/connect org.apache.kafka:{connect-runtime,connect-file,kafka-clients}:4.3.1 "$logger")
+      libraries=$(jars transaction-run/connect org.apache.kafka:{connect-runtime,connect-file,kafka-clients}:4.4.0 "$logger")
       program=(java "${options[@]}" -cp "$libraries/*" org.apache.kafka.connect.cli.ConnectDistributed)
       ;;
   esac

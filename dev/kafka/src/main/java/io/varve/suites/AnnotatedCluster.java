@@ -107,6 +107,21 @@ final class AnnotatedCluster implements ClusterInstance {
     }
 
     @Override
+    public void restartBroker(int broker, Map<String, Object> settings) {
+        throw Case.skip("restarts a broker with other settings");
+    }
+
+    @Override
+    public void restartBrokersWithSwappedClientListenerPorts(int one, int other) {
+        throw Case.skip("restarts a broker with other settings");
+    }
+
+    @Override
+    public Map<String, Object> setClientSslConfig(Map<String, Object> settings) {
+        return settings;
+    }
+
+    @Override
     public void waitForReadyBrokers() {
         Case.cluster().awaitBrokers();
     }

@@ -112,6 +112,7 @@ final class BrokerSettings {
         Map<String, String> settings = new HashMap<>(selected);
         settings.remove("broker.rack");
         settings.put("group.consumer.assignment.interval.ms", "0"); // Varve assigns at once.
+        settings.put("group.streams.assignment.interval.ms", "0");
         for (String topic : List.of("offsets.topic", "transaction.state.log", "share.coordinator.state.topic")) {
             settings.put(topic + ".replication.factor", String.valueOf(Math.min(3, brokers)));
             settings.put(topic + ".num.partitions", "3");

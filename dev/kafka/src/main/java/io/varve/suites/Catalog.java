@@ -37,8 +37,8 @@ final class Catalog {
                             .sorted()
                             .forEach(method -> System.out.println(name + "#" + method));
                 } catch (NoClassDefFoundError e) {
-                    // Two classes need an OAuth server or Kafka Connect. Neither is among those that can run.
-                    if (!name.matches(".*(ClientOAuthIntegration|ConnectPluginPath)Test")) {
+                    // These need an OAuth server, Kafka Connect or an older release's tools. None of them could run.
+                    if (!name.matches(".*(ClientOAuthIntegration|ClientTelemetry|ConnectPluginPath)Test")) {
                         throw e;
                     }
                 }

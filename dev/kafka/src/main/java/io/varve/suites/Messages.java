@@ -16,7 +16,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Message;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.AbstractResponse;
-import org.apache.kafka.common.utils.ImplicitLinkedHashCollection;
+import org.apache.kafka.common.utils.internals.ImplicitLinkedHashCollection;
 
 /** Adapts the requests that the tests send, and the responses that they receive. */
 final class Messages {
@@ -89,6 +89,9 @@ final class Messages {
     }
 
     private static void shift(Message message, int by) throws IllegalAccessException {
+        if (message.getClass().getName().contains("StreamsGroup")) {
+            return; // Its epochs are those of topologies.
+        }
         boolean isBrokerResource = false;
         boolean isReplicaList = false;
         for (Field field : message.getClass().getDeclaredFields()) {
