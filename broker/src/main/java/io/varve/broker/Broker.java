@@ -69,6 +69,7 @@ public record Broker(
                 access,
                 data.queries(),
                 new RecordDeletions(data),
+                localGroups.settings(),
                 offsetsTopic::ready,
                 groups::requireNoConsumerGroup);
         var queueAdmin = new QueueAdmin(context, queues.states(), queues.cores(), admin, groups, data);

@@ -7,6 +7,7 @@ import io.varve.cli.access.RoleCommand;
 import io.varve.cli.access.UserCommand;
 import io.varve.cli.bench.BenchCommand;
 import io.varve.cli.cert.CertCommand;
+import io.varve.cli.clients.ClientsCommand;
 import io.varve.cli.cluster.BrokerCommand;
 import io.varve.cli.cluster.ClusterCommand;
 import io.varve.cli.cluster.QuorumCommand;
@@ -74,6 +75,7 @@ public final class VarveCommand implements Runnable {
             QueueCommand.class,
             MqttCommand.class,
             TransactionCommand.class,
+            ClientsCommand.class,
             ConfigCommand.class,
             ClusterCommand.class,
             QuorumCommand.class,
@@ -195,7 +197,7 @@ public final class VarveCommand implements Runnable {
             // Castle's jar.
             if (args.length > 0
                     && subcommand != HelpCommand.class
-                    && subcommand.getSimpleName().equalsIgnoreCase(args[0] + "Command")
+                    && subcommand.getSimpleName().regionMatches(true, 0, args[0], 0, args[0].length())
                     && subcommand.getAnnotation(Command.class).name().equals(args[0])) {
                 return List.of(subcommand);
             }

@@ -242,18 +242,43 @@ class SmokeIT {
         createTopic("archive");
         producer.sendSync(ProducerRecord.of("archive", "kept"));
         new ClusterView(client, "archive").awaitInSync();
-        var text = new ByteArrayOutputStream();
-        var console = new Console(
-                InputStream.nullInputStream(),
-                text,
-                new PrintStream(text, true, UTF_8),
-                "",
-                Map.of("VARVE_BOOTSTRAP", nodes.bootstrap()));
 
-        int exitCode = VarveCommand.run(console, "cluster", "scrub", "--topic", "archive");
+        assertThat(varve("cluster", "scrub", "--topic", "archive")).contains("Scrubbed 3 replicas", "found no damage");
+    }
 
-        assertThat(text.toString(UTF_8)).contains("Scrubbed 3 replicas", "found no damage");
-        assertThat(exitCode).isZero();
+    @Test
+    void shouldListTheClientsOfEveryProtocolAndFindTheWriterOfARecord() throws Exception {
+        createTopic("watched");
+        producer.sendSync(ProducerRecord.of("watched", "grpc"));
+        KafkaStrings.send(nodes.files(2).kafkaBootstrap(), "watched", "kafka");
+        try (HttpClient http = HttpClient.newHttpClient();
+                Device device = Device.connect(Device.at(nodes.files(1).mqttPort(), "meter"))) {
+            var post = HttpRequest.newBuilder(URI.create(nodes.files(3).httpApiUrl() + "/v1/topics/watched/records"))
+                    .header("X-Client-Id", "hook");
+            http.send(
+                    post.POST(HttpRequest.BodyPublishers.ofString("http")).build(),
+                    HttpResponse.BodyHandlers.discarding());
+            device.publish("meters/1", "7");
+
+            assertThat(varve("client", "list")).containsPattern("mqtt +ANONYMOUS +127.0.0.1 +meter +- +1 .* mqtt");
+        }
+        assertThat(varve("client", "list", "--topic", "watched").lines().skip(1).map(line -> line.split(" ")[0]))
+                .containsExactlyInAnyOrder("grpc", "kafka", "http");
+        assertThat(varve("client", "writer", "watched:0", "0"))
+                .contains("varve-java")
+                .hasLineCount(2);
+        assertThat(varve("client", "writer", "watched:0", "1"))
+                .contains("apache-kafka-java")
+                .hasLineCount(2);
+        assertThat(varve("client", "writer", "watched:0", "2"))
+                .containsPattern("http +ANONYMOUS +127.0.0.1 +hook")
+                .hasLineCount(2);
+    }
+
+    @Test
+    void shouldChangeAConfigOfAGroup() {
+        assertThat(varve("group", "alter", "slow", "--set", "consumer.session.timeout.ms=1m"))
+                .containsPattern("consumer.session.timeout.ms +60000 +group");
     }
 
     @Test
@@ -280,6 +305,19 @@ class SmokeIT {
                 .extracting(future -> Long.toString(future.join().offset()))
                 .isEqualTo(values);
         assertThat(readUntil("orders", "2999")).isEqualTo(values);
+    }
+
+    private static String varve(String... arguments) {
+        var text = new ByteArrayOutputStream();
+        var console = new Console(
+                InputStream.nullInputStream(),
+                text,
+                new PrintStream(text, true, UTF_8),
+                "",
+                Map.of("VARVE_BOOTSTRAP", nodes.bootstrap()));
+        int exitCode = VarveCommand.run(console, arguments);
+        assertThat(exitCode).as(text.toString(UTF_8)).isZero();
+        return text.toString(UTF_8);
     }
 
     private static void createTopic(String name) {

@@ -30,6 +30,7 @@ import io.varve.storage.Chunk;
 import io.varve.storage.LogId;
 import io.varve.transport.ProduceBatch;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -307,6 +308,7 @@ public final class Appender implements AutoCloseable {
                     partition,
                     "producer id " + producerId + " is reserved for the cluster; use an id that a node has issued");
         }
+        topics.caller().activity().wrote(Objects.requireNonNull(pending.topic).name(), producerId, bytes.remaining());
         CoordinatorCheck coordinatorCheck =
                 BatchHeader.isTransactional(bytes, 0) ? coordinatorCheck(partition, batch, bytes, options) : null;
         Long expectedEndOffset = batch.terms().expectedEndOffset();

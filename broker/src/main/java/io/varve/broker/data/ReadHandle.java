@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
+import io.varve.broker.clients.ClientActivity;
 import io.varve.proto.v1.Error;
 import io.varve.replication.Delivery;
 import io.varve.replication.Partition;
@@ -46,6 +47,7 @@ public final class ReadHandle implements AutoCloseable {
     private final ReadSession session;
     private final Partition partition;
     private final Listener listener;
+    private final ClientActivity.Traffic traffic;
     private final @Nullable ReadRoute route; // null unless a consumer reads
     private volatile RackTraffic.@Nullable Path path; // volatile: set by the loop before the first delivery
     private volatile @Nullable PartitionReader reader; // volatile: set once, before any other method can run
@@ -55,7 +57,13 @@ public final class ReadHandle implements AutoCloseable {
     boolean isDemanded = true;
     boolean isPaused;
 
-    ReadHandle(ReadSession session, Partition partition, @Nullable ReadRoute route, Listener listener) {
+    ReadHandle(
+            ReadSession session,
+            Partition partition,
+            @Nullable ReadRoute route,
+            ClientActivity.Traffic traffic,
+            Listener listener) {
+        this.traffic = traffic;
         this.route = route;
         this.session = session;
         this.partition = partition;
@@ -91,6 +99,7 @@ public final class ReadHandle implements AutoCloseable {
      */
     public void sent(Delivery delivery) {
         session.sent(this, delivery);
+        traffic.consumed(delivery.sizeBytes());
         RackTraffic.Path taken = path;
         if (taken != null) {
             session.plane.rackTraffic().add(taken, delivery.sizeBytes());

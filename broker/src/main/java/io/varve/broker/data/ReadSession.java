@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.data;
 
+import io.varve.broker.clients.ClientActivity;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.image.TopicImage;
@@ -96,7 +97,9 @@ public final class ReadSession implements AutoCloseable {
      * @throws BrokerException if the topic is denied, the partition is not here, or the node has too many readers
      */
     public ReadHandle open(TopicAccess topic, int partition, ReadRequest request, ReadHandle.Listener listener) {
-        return start(new ReadHandle(this, plane.lookup.partition(topic.image(), partition), null, listener), request);
+        return start(
+                new ReadHandle(this, plane.lookup.partition(topic.image(), partition), null, traffic(topic), listener),
+                request);
     }
 
     /** Starts to read for a consumer, which a follower in its rack may serve. An error may name a {@link ReadHandle#PREFERRED_REPLICA}. */
@@ -107,10 +110,15 @@ public final class ReadSession implements AutoCloseable {
         ReadRoute route = new ReadRoute(plane.lookup, redirects, id, rack, request);
         try {
             return start(
-                    new ReadHandle(this, plane.lookup.partition(image, partition), route, listener), route.request());
+                    new ReadHandle(this, plane.lookup.partition(image, partition), route, traffic(topic), listener),
+                    route.request());
         } catch (BrokerException refusal) {
             throw new BrokerException(route.toLeader(refusal.error()));
         }
+    }
+
+    private ClientActivity.Traffic traffic(TopicAccess topic) {
+        return topics.caller().activity().in(topic.name());
     }
 
     private ReadHandle start(ReadHandle handle, ReadRequest request) {

@@ -22,6 +22,7 @@ import io.varve.proto.v1.ErrorReason;
 import io.varve.proto.v1.NewRecord;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
+import io.varve.record.BatchHeader;
 import io.varve.record.Murmur2;
 import io.varve.record.RecordHeader;
 import io.varve.record.RecordLabel;
@@ -192,6 +193,7 @@ public final class RecordAppends {
             @Nullable AppendIfRequest conditional) {
         Runnable release = appender.chargeOrRefuse(request.getSerializedSize());
         int throttleMillis = caller.produced(request.getSerializedSize());
+        caller.activity().wrote(topic.name(), BatchHeader.NO_PRODUCER_ID, request.getSerializedSize());
         return (conditional == null ? forward(caller, route, request) : forward(caller, route, conditional))
                 .whenComplete((response, failure) -> {
                     release.run();

@@ -244,6 +244,9 @@ final class RecordRead implements ReadHandle.Listener {
                         return next;
                     }
                     count++;
+                    if (maxRecords == 1) {
+                        answer.setProducerId(BatchHeader.producerId(cursor.header(), 0));
+                    }
                     if (stored != null) {
                         answer.addRecords(stored);
                     }

@@ -6,6 +6,8 @@ import io.varve.broker.security.Caller;
 import io.varve.broker.security.Origin;
 import io.varve.transport.http.HttpCall;
 import java.net.InetAddress;
+import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -40,5 +42,15 @@ public record ListenerPolicy(String name, boolean tls, boolean requiresLogin, bo
                         call.tls(),
                         requiresLogin,
                         takesPlainPasswords));
+    }
+
+    /** Returns the caller of an authenticated HTTP request, and lists its client. */
+    public static Caller caller(
+            HttpCall call, Authentication authentication, Caller login, String name, Duration timeout) {
+        Caller caller = login.during(name, Objects.requireNonNullElse(call.header("X-Client-Id"), ""), timeout);
+        return authentication
+                .clients()
+                .of(call.channel(), "http")
+                .track(caller, Objects.requireNonNullElse(call.header("User-Agent"), ""));
     }
 }

@@ -307,7 +307,11 @@ public final class ConsumeSession {
             int bytes = response.getSerializedSize();
             if (response.getRecordsCount() > 0) {
                 caller.consumed(bytes);
+                caller.activity().in(response.getTopic()).consumed(bytes);
             }
+            response.getAssignment()
+                    .getTopicsList()
+                    .forEach(owned -> caller.activity().in(owned.getTopic()));
             memory.sending(bytes);
             unflushedBytes += bytes;
             client.send(response);

@@ -92,6 +92,7 @@ final class PublishCall {
             PublishCall call = new PublishCall(plane, caller, request, chosen);
             Runnable release = appender.chargeOrRefuse(call.records.sizeBytes());
             caller.produced(call.records.sizeBytes());
+            caller.activity().wrote(call.topic, call.records.producerId(), call.records.sizeBytes());
             var unused = call.send(call.records.batches())
                     .whenComplete((done, failure) -> {
                         call.records.dropBatches();

@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RoutedRecords {
     private final int[] partitionOfRecord;
+    private final long producerId;
     private final List<PublishedBatch> batches = new ArrayList<>();
 
     /**
@@ -75,7 +76,7 @@ final class RoutedRecords {
             open.computeIfAbsent(partitionOfRecord[i], partition -> new OpenBatch(expectedBytes))
                     .add(record, key, nowMillis);
         }
-        long producerId = token.producerId(principal);
+        producerId = token.producerId(principal);
         open.forEach((partition, batch) -> batches.add(PublishedBatch.newBuilder()
                 .setPartition(partition)
                 .setBatch(UnsafeByteOperations.unsafeWrap(batch.build(producerId, token.producerEpoch())))
@@ -94,6 +95,10 @@ final class RoutedRecords {
     /** Frees the records. The results can still be built. */
     void dropBatches() {
         batches.clear();
+    }
+
+    long producerId() {
+        return producerId;
     }
 
     int sizeBytes() {

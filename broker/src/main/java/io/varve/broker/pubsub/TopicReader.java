@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.pubsub;
 
+import io.varve.broker.clients.ClientActivity;
 import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.data.PartitionQueries;
 import io.varve.broker.data.ReadSession;
@@ -399,8 +400,10 @@ public final class TopicReader implements AutoCloseable {
         cursor.turn = (index + 1) % cursor.size();
         failing.clear(index);
         ready.set(index, cursor.offset(index) < found.getLastStableOffset());
+        ClientActivity.Traffic traffic = caller.activity().in(topic);
         if (found.getRecordsCount() > 0) {
             caller.consumed(found.getSerializedSize());
+            traffic.consumed(found.getSerializedSize());
             take().ifPresent(step -> step.complete(new Step(cursor.partition(index), found.getRecordsList(), before)));
         }
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.security;
 
+import io.varve.broker.clients.ClientDirectory;
 import io.varve.broker.quota.Quotas;
 import io.varve.loop.LoopClock;
 import io.varve.metadata.access.AccessMode;
@@ -42,6 +43,7 @@ public final class AccessControl {
     private final LoopClock clock;
     private final OpenCalls calls;
     private final Quotas quotas;
+    private final ClientDirectory clients;
     private final DenialLog refusals;
     // Volatile: a thread that finds it outdated rebuilds it, and concurrent rebuilds are equal.
     private volatile AclIndex rules = new AclIndex(SecurityImage.EMPTY);
@@ -62,6 +64,7 @@ public final class AccessControl {
         this.firstMode = firstMode;
         this.audit = audit;
         this.quotas = new Quotas(image, System::nanoTime);
+        this.clients = new ClientDirectory(clock);
         this.refusals = new DenialLog(audit, clock::currentTimeMillis);
         this.calls = new OpenCalls(() -> image.get().security(), clock::currentTimeMillis, this::whyRefused);
     }
@@ -110,6 +113,10 @@ public final class AccessControl {
     /** Returns the listeners whose clients have full access only because the cluster has no mode yet. */
     public List<String> exemptListeners() {
         return rules().image().isDecided() ? List.of() : openListeners;
+    }
+
+    ClientDirectory clients() {
+        return clients;
     }
 
     public Quotas quotas() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.security;
 
+import io.varve.broker.clients.ClientDirectory;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.oidc.OidcProvider;
 import io.varve.broker.oidc.VerifiedToken;
@@ -80,6 +81,11 @@ public final class Authentication {
         private boolean takesSecrets() {
             return tls != null || isLocal || takesPlainPasswords;
         }
+    }
+
+    /** Returns the directory in which a listener tracks the clients that it has authenticated. */
+    public ClientDirectory clients() {
+        return control.clients();
     }
 
     public Caller anonymous(Origin origin) {

@@ -2,6 +2,7 @@
 package io.varve.broker.security;
 
 import com.google.protobuf.Message;
+import io.varve.broker.clients.ClientActivity;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Refusals;
 import io.varve.broker.quota.QuotaTable;
@@ -50,6 +51,7 @@ public final class Caller {
     private final String call;
     private final String clientId;
     private final long deadlineNanos;
+    private ClientActivity activity = ClientActivity.NONE; // set before the caller is shared
     private volatile boolean wasChecked; // volatile: a response may be sent on another thread
     private volatile boolean isMutationDebtPermitted; // volatile: set on an event loop, read on any thread
 
@@ -72,6 +74,7 @@ public final class Caller {
         this.credential = login.credential;
         this.who = login.who;
         this.origin = login.origin;
+        this.activity = login.activity;
         this.call = call;
         this.clientId = clientId;
         this.deadlineNanos = System.nanoTime() + timeout.toNanos();
@@ -91,6 +94,16 @@ public final class Caller {
      */
     public Caller during(String call, String clientId, Duration timeout) {
         return new Caller(this, call, clientId, timeout);
+    }
+
+    /** Sets where the traffic of this request is counted, and returns this caller. */
+    public Caller countedIn(ClientActivity client) {
+        activity = client;
+        return this;
+    }
+
+    public ClientActivity activity() {
+        return activity;
     }
 
     /** Whether this is {@link #cluster}, and not a client. */

@@ -6,6 +6,7 @@ import io.varve.node.config.FeatureSettings;
 import io.varve.node.feature.Feature;
 import io.varve.node.feature.FeatureContext;
 import io.varve.node.feature.batchlimit.BatchLimitFeature;
+import io.varve.node.feature.clients.ClientsFeature;
 import io.varve.node.feature.groups.GroupsFeature;
 import io.varve.node.feature.loss.LossFeature;
 import io.varve.node.feature.mirror.MirrorConfig;
@@ -68,6 +69,7 @@ public final class Features {
                                 new LossFeature(
                                         node, (log, fillers) -> repair.repair().fill(log, fillers)),
                                 new ScrubFeature(node, repair),
+                                new ClientsFeature(node),
                                 new StateFeature(node),
                                 groups,
                                 transactions,

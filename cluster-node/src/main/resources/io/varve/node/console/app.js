@@ -3,6 +3,7 @@
 import { aclsPage, quotasPage, rolesPage, usersPage } from "./access.js";
 import { actionButtons, resourceOf } from "./actions.js";
 import { attempt, call, isLoggedIn, logIn, logOut, revokeToken } from "./api.js";
+import { clientsPage, writerPage } from "./clients.js";
 import { clusterPage, nodePage } from "./cluster.js";
 import { ActionDialog, actionFailure } from "./dialog.js";
 import { time } from "./format.js";
@@ -30,6 +31,7 @@ const TABS = {
   topics: "Topics",
   schemas: "Schemas",
   replication: "Replication",
+  clients: "Clients",
   groups: "Groups",
   queues: "Queues",
   transactions: "Transactions",
@@ -46,11 +48,13 @@ const PAGES = {
   partition: { tab: "topics", load: partitionPage, title: ({ topic, partition }) => `Partition ${topic}:${partition}` },
   records: { tab: "topics", load: topicPage, title: ({ topic }) => `Topic ${topic}` },
   record: { tab: "topics", load: recordPage, title: ({ topic }) => `Record of ${topic}` },
+  writer: { tab: "topics", load: writerPage, title: ({ topic }) => `Writer of a record of ${topic}` },
   schemas: { tab: "schemas", load: schemasPage, title: () => "Schemas" },
   subject: { tab: "schemas", load: subjectPage, title: ({ subject = "" }) => `Subject ${subject}` },
   schema: { tab: "schemas", load: schemaPage, title: ({ id = "" }) => `Schema ${id}` },
   replication: { tab: "replication", load: replicationPage, title: () => "Replication" },
   reassignments: { tab: "replication", load: reassignmentsPage, title: () => "Reassignments" },
+  clients: { tab: "clients", load: clientsPage, title: () => "Clients" },
   groups: { tab: "groups", load: groupsPage, title: () => "Groups" },
   group: { tab: "groups", load: groupPage, title: ({ group }) => `Group ${group}` },
   queues: { tab: "queues", load: queuesPage, title: () => "Queues" },

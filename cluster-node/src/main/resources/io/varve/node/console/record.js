@@ -285,6 +285,7 @@ class LinkedRecord extends Component {
         "p",
         { class: "row" },
         link("Browse from here", "records", { topic, partition, from: "offset", at: offset }),
+        link("Who wrote it?", "writer", { topic, partition, offset }),
         link("Topic details", "topic", { topic, tab: "details" }),
         records && button("Download", () => save(`${fileName(records[0])}.jsonl`, jsonLines(records))),
       ),

@@ -54,6 +54,11 @@ public final class GrpcConnections extends ServerTransportFilter {
 
     GrpcConnections() {}
 
+    /** Returns the connection of a call, or null if its transport has none. */
+    public static @Nullable Channel channel(ServerCall<?, ?> call) {
+        return call.getAttributes().get(CHANNEL);
+    }
+
     /** Closes the connection of a call. Ending the call alone would not free what waits for the client to read it. */
     public static void close(ServerCall<?, ?> call, String why) {
         close(call.getAttributes(), why);

@@ -21,7 +21,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -179,8 +178,8 @@ final class Router implements HttpHandler {
         return login(call)
                 .thenComposeAsync(
                         login -> {
-                            String clientId = Objects.requireNonNullElse(call.header("X-Client-Id"), "");
-                            Caller caller = login.during(route.name, clientId, TIMEOUT);
+                            Caller caller =
+                                    ListenerPolicy.caller(call, broker.authentication(), login, route.name, TIMEOUT);
                             caller.admitRequest();
                             Runnable uncount = caller.openCall();
                             call.whenEnded(_ -> uncount.run());

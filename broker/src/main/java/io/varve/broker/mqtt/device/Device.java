@@ -3,9 +3,11 @@ package io.varve.broker.mqtt.device;
 
 import static java.util.Objects.requireNonNull;
 
+import io.varve.broker.clients.ClientConnection;
 import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.security.Caller;
 import io.varve.metadata.access.SecurityImage;
+import io.varve.metadata.image.TopicImage;
 import io.varve.mqttcoordinator.device.DeviceConnection;
 import io.varve.mqttcoordinator.device.FromDevice;
 import io.varve.mqttcoordinator.device.ReasonCodes;
@@ -52,6 +54,7 @@ public final class Device {
 
     private final Devices devices;
     private final Caller caller;
+    private final ClientConnection listing;
     private @Nullable Listener listener;
     private @Nullable DeviceConnection session;
     private Runnable unwatch = () -> {};
@@ -66,10 +69,13 @@ public final class Device {
     private @Nullable SecurityImage checkedWith;
     private @Nullable String writableTopic;
     private @Nullable String readableTopic;
+    private String writtenTo = ""; // the topics of the log to which those two are routed
+    private String readFrom = "";
 
     Device(Devices devices, Caller caller) {
         this.devices = devices;
         this.caller = caller;
+        this.listing = devices.clients().open("mqtt");
     }
 
     static int heapBytes(MqttMessage message) {
@@ -103,6 +109,7 @@ public final class Device {
         willBytes = connect.hasWill() ? connect.getWill().getSerializedSize() : 0;
         devices.socketsAccount.add(willBytes); // The relay keeps the will for the session's next coordinator.
         listener = connection;
+        listing.track(caller, "");
         devices.byClientId.put(clientId(), connection);
         session = devices.sessions.open(
                 connect.setPrincipal(caller.principal())
@@ -126,8 +133,11 @@ public final class Device {
     public void publish(int packetId, MqttMessage message) {
         int bytes = heapBytes(message);
         hold(bytes);
-        send(new FromDevice.Publish(
-                packetId, message, mayPublish(message.getTopic()) ? 0 : ReasonCodes.NOT_AUTHORIZED, bytes));
+        boolean isAllowed = mayPublish(message.getTopic());
+        if (isAllowed) {
+            caller.activity().in(writtenTo).produced(message.getSerializedSize());
+        }
+        send(new FromDevice.Publish(packetId, message, isAllowed ? 0 : ReasonCodes.NOT_AUTHORIZED, bytes));
     }
 
     /** @param nanos the time since the publish arrived */
@@ -196,8 +206,25 @@ public final class Device {
                 return false;
             }
             readableTopic = topic;
+            readFrom = routed(topic);
         }
         return true;
+    }
+
+    /** Counts the delivery that {@link #mayReceive} has just allowed. */
+    public void delivered(int bytes) {
+        caller.activity().in(readFrom).consumed(bytes);
+    }
+
+    private String routed(String topic) {
+        Route route = devices.sessions.routes().first(topic);
+        return route == null
+                ? ""
+                : devices.image
+                        .get()
+                        .topic(route.topicId())
+                        .map(TopicImage::name)
+                        .orElse("");
     }
 
     private boolean mayPublish(String topic) {
@@ -207,6 +234,7 @@ public final class Device {
                 return false;
             }
             writableTopic = topic;
+            writtenTo = routed(topic);
         }
         return true;
     }
@@ -266,6 +294,7 @@ public final class Device {
         waitsForRoom = false;
         flush();
         unwatch.run();
+        listing.close();
         devices.byClientId.remove(clientId(), listener);
         devices.connections.release();
         devices.socketsAccount.add(-willBytes);

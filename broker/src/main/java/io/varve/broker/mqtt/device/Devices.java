@@ -2,6 +2,7 @@
 package io.varve.broker.mqtt.device;
 
 import com.google.protobuf.ByteString;
+import io.varve.broker.clients.ClientDirectory;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.MemoryBudget;
 import io.varve.broker.error.BrokerException;
@@ -168,6 +169,10 @@ public final class Devices {
         sockets.decrementAndGet();
         socketsAccount.add(-CONNECTION_BYTES);
         observer.closed(reason);
+    }
+
+    ClientDirectory clients() {
+        return authentication.clients();
     }
 
     /** Whether another login may start. Otherwise the listener leaves the CONNECT unread for now. */

@@ -205,6 +205,7 @@ public final class ReceiveCall implements AutoCloseable {
         long bytes =
                 records.stream().mapToLong(ReceivedRecord::getSerializedSize).sum();
         memory.sending(bytes);
+        caller.activity().in(request.getTopic()).consumed(bytes);
         response.complete(answer.setThrottleMs(caller.consumed(bytes)).build()); // Q22
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.transport.http;
 
+import io.netty.channel.Channel;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import java.net.InetSocketAddress;
@@ -26,6 +27,7 @@ public final class HttpCall {
     final CompletableFuture<Void> interrupted = new CompletableFuture<>();
 
     private final Runnable disconnect;
+    private final Channel channel;
     private final HttpRequest head;
     private final URI target;
     private final InetSocketAddress remote;
@@ -34,12 +36,14 @@ public final class HttpCall {
 
     /** @throws IllegalArgumentException if the request's target is not a URI */
     HttpCall(
+            Channel channel,
             HttpRequest head,
             InetSocketAddress remote,
             InetSocketAddress local,
             @Nullable SSLSession tls,
             Runnable disconnect) {
         this.disconnect = disconnect;
+        this.channel = channel;
         this.head = head;
         this.target = URI.create(UNENCODED
                 .matcher(head.uri())
@@ -91,6 +95,11 @@ public final class HttpCall {
     /** Returns the first header of this name, in any case. */
     public @Nullable String header(String name) {
         return head.headers().get(name);
+    }
+
+    /** Identifies the connection. Only the server may write to it. */
+    public Channel channel() {
+        return channel;
     }
 
     public InetSocketAddress remote() {

@@ -221,6 +221,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
         long number = ++requests;
         try {
             call = new HttpCall(
+                    channel,
                     head,
                     SocketServer.client(channel),
                     (InetSocketAddress) channel.localAddress(),

@@ -14,6 +14,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import io.netty.channel.Channel;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.internal.ThreadExecutorMap;
 import io.varve.broker.listener.CallObserver;
@@ -23,6 +24,7 @@ import io.varve.broker.security.Caller;
 import io.varve.broker.security.Origin;
 import io.varve.broker.security.RequestAuthorization;
 import io.varve.proto.v1.Scope;
+import io.varve.transport.GrpcConnections;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -44,6 +46,8 @@ public final class CallInterceptor implements ServerInterceptor {
     private static final Metadata.Key<String> CLIENT_ID =
             Metadata.Key.of("x-client-id", Metadata.ASCII_STRING_MARSHALLER);
 
+    private static final Metadata.Key<String> USER_AGENT =
+            Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER);
     public static final Metadata.Key<String> AUTHORIZATION =
             Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -142,6 +146,13 @@ public final class CallInterceptor implements ServerInterceptor {
                                     : Duration.ofNanos(deadline.timeRemaining(TimeUnit.NANOSECONDS)));
 
             uncount = caller.openCall();
+            Channel channel = GrpcConnections.channel(call);
+            if (channel != null && scope != Scope.SCOPE_OPEN) {
+                authentication
+                        .clients()
+                        .of(channel, "grpc")
+                        .track(caller, Objects.requireNonNullElse(headers.get(USER_AGENT), ""));
+            }
         } catch (RuntimeException refusal) {
             Replies.close(call, Replies.status(refusal));
             return new Listener<>() {};

@@ -96,6 +96,12 @@ public final class ControlServices implements AutoCloseable {
         return new ServiceBinder(ConfigServiceGrpc.getServiceDescriptor(), replies)
                 .sync(ConfigServiceGrpc.getDescribeTopicConfigsMethod(), configs::describeTopicConfigs)
                 .async(ConfigServiceGrpc.getAlterTopicConfigsMethod(), configs::alterTopicConfigs)
+                .sync(
+                        ConfigServiceGrpc.getDescribeGroupConfigsMethod(),
+                        broker.admin().consumerConfigs()::describeGroupConfigs)
+                .async(
+                        ConfigServiceGrpc.getAlterGroupConfigsMethod(),
+                        broker.admin().consumerConfigs()::alterGroupConfigs)
                 .authorized(ConfigServiceGrpc.getDescribeNodeConfigsMethod(), configs::nodeSettings)
                 .sync(ConfigServiceGrpc.getDescribeClusterConfigsMethod(), configs::describeClusterConfigs)
                 .authorized(ConfigServiceGrpc.getAlterClusterConfigsMethod(), configs::clusterConfigChanges)

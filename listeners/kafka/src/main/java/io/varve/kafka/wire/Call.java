@@ -40,7 +40,7 @@ public final class Call {
         this.request = request;
         this.frame = frame;
         this.correlationId = correlationId;
-        this.caller = connection.login().caller().during(request.apiKey().name, clientId, TIMEOUT);
+        this.caller = connection.caller(request.apiKey(), clientId, TIMEOUT);
         this.isMetered = Throttling.isMetered(connection, request.apiKey(), caller);
     }
 

@@ -2,6 +2,7 @@
 package io.varve.kafka.wire;
 
 import io.netty.buffer.ByteBuf;
+import io.varve.broker.clients.ClientConnection;
 import io.varve.broker.data.AppendOrigin;
 import io.varve.broker.data.Appender;
 import io.varve.broker.data.DataPlane;
@@ -10,6 +11,7 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.listener.CallObserver;
 import io.varve.broker.listener.ListenerPolicy;
 import io.varve.broker.security.Authentication;
+import io.varve.broker.security.Caller;
 import io.varve.record.Sizes;
 import io.varve.transport.FrameConnection;
 import io.varve.transport.FrameHandler;
@@ -68,6 +70,7 @@ public final class KafkaConnection implements FrameHandler {
     private final RefusedPartitions refused;
     private final CallObserver traffic;
     private final Login login;
+    private final ClientConnection listing;
     private final Deque<Call> calls = new ArrayDeque<>(); // in flight
     private final Map<Class<?>, State> states = new HashMap<>(2);
     private @Nullable Appender appender;
@@ -80,7 +83,7 @@ public final class KafkaConnection implements FrameHandler {
     private long dataRequests;
     private int mutes; // the number of throttle delays in effect
     private boolean isDispatching; // A response may arrive while its request is still being dispatched.
-    private boolean hasNamedSoftware;
+    private String software = "";
     private boolean isClosed;
 
     public KafkaConnection(
@@ -97,6 +100,7 @@ public final class KafkaConnection implements FrameHandler {
         this.refused = refused;
         this.traffic = traffic;
         this.login = new Login(policy, authentication, connection);
+        this.listing = authentication.clients().open("kafka");
         this.idleCheck = connection.schedule(this::closeIfIdle, IDLE_MILLIS);
     }
 
@@ -149,13 +153,19 @@ public final class KafkaConnection implements FrameHandler {
         return login;
     }
 
-    void setNamedSoftware(boolean value) {
-        hasNamedSoftware = value;
+    /** Returns the caller of one request. A client is listed from its first request after the login, so that it does not also appear as anonymous. */
+    Caller caller(ApiKeys key, String clientId, Duration timeout) {
+        Caller caller = login.caller().during(key.name, clientId, timeout);
+        return Login.precedesLogin(key) ? caller : listing.track(caller, software);
+    }
+
+    void setSoftware(String name, String version) {
+        software = name.isEmpty() ? "" : name + "/" + version;
     }
 
     /** Returns whether the client has named its library in ApiVersions, as Java's and librdkafka do, and KafkaJS does not. */
     public boolean hasNamedSoftware() {
-        return hasNamedSoftware;
+        return !software.isEmpty();
     }
 
     public Appender appender() {
@@ -434,6 +444,7 @@ public final class KafkaConnection implements FrameHandler {
         isClosed = true;
         idleCheck.cancel(false);
         login.close();
+        listing.close();
         calls.forEach(call -> traffic.ended(method(call.key()), "CANCELLED"));
         calls.clear();
         List.copyOf(states.values()).forEach(State::close); // Closing may call state(), which can resize the map.

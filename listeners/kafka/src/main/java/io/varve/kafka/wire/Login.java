@@ -72,11 +72,15 @@ final class Login {
 
     /** Returns why a request with this key is refused until the client authenticates, or an empty string if it is accepted. */
     String refusal(ApiKeys key) {
-        if (key == ApiKeys.API_VERSIONS || key == ApiKeys.SASL_HANDSHAKE || key == ApiKeys.SASL_AUTHENTICATE) {
+        if (precedesLogin(key)) {
             return "";
         }
         checkCertificateOnce();
         return refusalReason;
+    }
+
+    static boolean precedesLogin(ApiKeys key) {
+        return key == ApiKeys.API_VERSIONS || key == ApiKeys.SASL_HANDSHAKE || key == ApiKeys.SASL_AUTHENTICATE;
     }
 
     void checkCertificateOnce() {

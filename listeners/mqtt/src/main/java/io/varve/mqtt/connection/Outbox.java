@@ -160,7 +160,9 @@ final class Outbox {
         if (!whole) {
             unsentPayload = delivery.message().getPayload();
         }
-        consumedBytes += out.writerIndex() - start + unsentPayload.size();
+        int bytes = out.writerIndex() - start + unsentPayload.size();
+        consumedBytes += bytes;
+        device.delivered(bytes);
         if (!whole || out.readableBytes() >= pieceBytes()) {
             writeBuffer();
         }
