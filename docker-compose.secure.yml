@@ -25,6 +25,7 @@ x-secure: &secure
 services:
   secrets:
     image: ${VARVE_IMAGE:-varve}
+    pull_policy: never
     entrypoint: [/opt/varve/container/secrets, /secrets, /volumes]
     user: root
     network_mode: none

@@ -36,6 +36,8 @@ x-environment: &environment
 
 x-node: &node
   image: ${VARVE_IMAGE:-varve}
+  # The image is built here. Anybody could publish one of that name in a registry.
+  pull_policy: never
   # Nodes also restart after a reboot of the host, but not after docker-compose stop.
   restart: unless-stopped
   # A graceful shutdown transfers partition leadership and flushes the logs. It times out after 30 s.
