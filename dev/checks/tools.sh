@@ -13,7 +13,7 @@ need_tools() { # TOOL...
         ;;
       npm) from_conda_forge nodejs npx nodejs=26 ;;
       go) command -v gofmt > /dev/null || packages+=(golang-go) ;;
-      browser) packages+=(chromium chromium-driver fonts-dejavu-core) ;;
+      browser) packages+=(chromium chromium-driver fonts-dejavu-core libnss3-tools) ;;
       loop-devices) packages+=(e2fsprogs xfsprogs util-linux mount) ;;
       python-grpc) packages+=(python3-grpcio python3-protobuf protobuf-compiler protobuf-compiler-grpc libprotobuf-dev) ;;
       go-grpc)

@@ -2,7 +2,20 @@
 // The page of all clients, and that of a record's writer.
 import { call } from "./api.js";
 import { count, counted, parseWhole, rate, time } from "./format.js";
-import { address, failure, field, form, link, nodeLink, nothing, paged, quiet, table, verbatim } from "./parts.js";
+import {
+  address,
+  denied,
+  failure,
+  field,
+  form,
+  link,
+  nodeLink,
+  nothing,
+  paged,
+  quiet,
+  table,
+  verbatim,
+} from "./parts.js";
 import { h } from "./preact.js";
 
 const LISTED = 500;
@@ -29,6 +42,7 @@ export async function clientsPage(query) {
   try {
     answer = await call("ListClients", { topic, limit: LISTED });
   } catch (error) {
+    if (error.status === 403) return denied("clients", error);
     if (error.status !== 404) throw error;
     return [filter, failure(error)];
   }

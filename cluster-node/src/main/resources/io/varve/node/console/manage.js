@@ -78,7 +78,7 @@ function deletesRecords({ name, before, after }) {
   );
 }
 
-/** Estimates what retention deletes once the configs have changed, as the CLI does (D2). */
+/** Estimates what retention deletes once the configs have changed, as the CLI does. */
 async function retentionEstimate(topic, changed) {
   const { configs, partitions } = only((await call("DescribeTopics", { names: [topic] })).topics);
   const after = Object.fromEntries([...configs, ...changed].map((one) => [one.name, one.after ?? one.value]));

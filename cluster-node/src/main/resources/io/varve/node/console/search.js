@@ -35,6 +35,10 @@ class Cursor {
     return Math.max(0, this.end - this.start);
   }
 
+  get hasMore() {
+    return this.left + this.records.length > 0;
+  }
+
   get needsRead() {
     return this.left > 0 && this.records.length === 0;
   }
@@ -42,6 +46,8 @@ class Cursor {
 
 export class Search {
   cursors = [];
+  /** What follows each partition's first record at the end time. It has older records only if they came late, so it is read last. */
+  lateCursors = [];
   /** The errors of partitions that could not be read to their end. */
   errors = [];
   /** The transient error that ended the last page. */
@@ -65,20 +71,25 @@ export class Search {
     const limits = bounds.end ? await reader.offsets(partitions, bounds.end, signal) : ends;
     for (const [i, partition] of partitions.entries()) {
       const error = starts[i].error ?? ends[i].error ?? limits[i].error;
+      if (error) {
+        search.errors.push(error);
+        continue;
+      }
+      const start = Math.max(least, starts[i].offset);
       const end = Math.min(ends[i].offset, limits[i].offset);
-      if (error) search.errors.push(error);
-      else search.cursors.push(new Cursor(partition, Math.max(least, starts[i].offset), end));
+      search.cursors.push(new Cursor(partition, start, end));
+      if (end < ends[i].offset) search.lateCursors.push(new Cursor(partition, Math.max(start, end), ends[i].offset));
     }
     return search;
   }
 
   /** The number of offsets that have not been scanned yet. */
   get left() {
-    return sum(this.cursors.map((cursor) => cursor.left));
+    return sum([...this.cursors, ...this.lateCursors].map((cursor) => cursor.left));
   }
 
   get hasMore() {
-    return this.cursors.some((cursor) => cursor.left + cursor.records.length > 0);
+    return this.lateCursors.length > 0 || this.cursors.some((cursor) => cursor.hasMore);
   }
 
   get isFull() {
@@ -92,6 +103,7 @@ export class Search {
     const scanLimit = this.reader.scannedBytes + SCAN_BYTES;
     const mayRead = () => !signal?.aborted && !this.setback && this.reader.scannedBytes < scanLimit;
     while (!this.isFull && this.hasMore && mayRead()) {
+      if (!this.cursors.some((cursor) => cursor.hasMore)) this.cursors = this.lateCursors.splice(0);
       for (const cursor of this.cursors.filter((one) => one.needsRead)) {
         if (!mayRead()) break;
         await this.fill(cursor, signal);
@@ -152,9 +164,10 @@ export class Search {
   async read(partition, start, end, signal) {
     try {
       const read = await this.reader.read(partition, start, end, signal);
-      // Timestamps need not be in order, so older records can follow the first match.
-      const { timestampMs = -Infinity } = this.bounds.start;
-      return { ...read, records: read.records.filter((record) => record.timestampMs >= timestampMs) };
+      // Timestamps need not be in order, so the offsets of two times do not enclose exactly their records.
+      const from = this.bounds.start.timestampMs ?? -Infinity;
+      const until = this.bounds.end.timestampMs ?? Infinity;
+      return { ...read, records: read.records.filter(({ timestampMs }) => timestampMs >= from && timestampMs < until) };
     } catch (error) {
       const batchEnd = Number(error.metadata?.batchEndOffset ?? 0);
       if (batchEnd <= start || this.errors.length >= this.pageSize) throw error;

@@ -35,6 +35,34 @@ public final class Browser implements AutoCloseable {
     private final ChromeDriver driver;
 
     public Browser() {
+        this(Map.of(), Map.of());
+    }
+
+    /** Returns a browser that shows this certificate to every server that asks for one. Its store is in the directory. */
+    public static Browser showing(Path certificate, Path key, Path directory) throws IOException {
+        String store = "sql:" + Files.createDirectories(directory.resolve(".pki/nssdb"));
+        String both = directory.resolve("client.p12").toString();
+        Commands.run(List.of(
+                "openssl",
+                "pkcs12",
+                "-export",
+                "-in",
+                "" + certificate,
+                "-inkey",
+                "" + key,
+                "-out",
+                both,
+                "-passout",
+                "pass:"));
+        Commands.run(List.of(Commands.assumed("certutil"), "-N", "--empty-password", "-d", store));
+        Commands.run(List.of("pk12util", "-i", both, "-W", "", "-d", store));
+        var anyCertificate = Map.of("*,*", Map.of("setting", Map.of("filters", List.of(Map.of()))));
+        return new Browser(
+                Map.of("HOME", directory.toString()),
+                Map.of("profile.content_settings.exceptions.auto_select_certificate", anyCertificate));
+    }
+
+    private Browser(Map<String, String> environment, Map<String, Object> preferences) {
         ChromeOptions options = new ChromeOptions()
                 .setBinary(Commands.assumed("chromium"))
                 .addArguments(
@@ -53,9 +81,11 @@ public final class Browser implements AutoCloseable {
         }
         options.setAcceptInsecureCerts(true); // of a test's own authority
         options.setScriptTimeout(TIMEOUT);
+        options.setExperimentalOption("prefs", preferences);
         driver = new ChromeDriver(
                 new ChromeDriverService.Builder()
                         .usingDriverExecutable(new File(Commands.assumed("chromedriver")))
+                        .withEnvironment(environment)
                         .build(),
                 options);
     }

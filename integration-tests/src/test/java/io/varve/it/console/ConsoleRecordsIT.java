@@ -11,6 +11,8 @@ import io.varve.client.NewTopic;
 import io.varve.client.ProducerRecord;
 import io.varve.client.Serde;
 import io.varve.client.TopicPartition;
+import io.varve.client.VarveClient;
+import io.varve.it.cluster.ClusterView;
 import io.varve.it.process.OperatorCommand;
 import io.varve.testkit.VarveCluster;
 import io.varve.testkit.VarveServer;
@@ -18,9 +20,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -288,6 +294,70 @@ class ConsoleRecordsIT {
         create(nodes, NewTopic.of("t", 2));
         produce(nodes, 1, 10);
         browser.click("Resume").sees("created again", "Received 10 records", "number 0");
+    }
+
+    @Test
+    void shouldNeitherMissNorRepeatARecordWhenALeaderFailsDuringASearchOrATail(VarveServer nodes) {
+        create(nodes, NewTopic.of("t", 3));
+        IntStream.range(0, 3).forEach(partition -> produce(nodes, partition, 200));
+        Pattern place = Pattern.compile("partition \\d, offset \\d+");
+        String page =
+                browser.open(nodes.http(1) + "#records?topic=t&from=oldest").sees("50 records;");
+        List<String> found = new ArrayList<>();
+
+        nodes.kill(3);
+        for (; ; page = browser.click("Continue").sees(" records;")) {
+            if (page.contains("50 records;")) { // A page that a setback has ended early is continued.
+                place.matcher(page).results().map(MatchResult::group).forEach(found::add);
+            }
+            if (!page.contains("the search can continue")) {
+                break;
+            }
+        }
+        assertThat(found).hasSize(600).doesNotHaveDuplicates();
+
+        nodes.restart();
+        new ClusterView(nodes.client(), "t").awaitInSync();
+        browser.click("Live tail").sees("● Live", "No new records yet");
+        IntStream.range(0, 3).forEach(partition -> produce(nodes, partition, 5));
+        browser.sees("Received 15 records");
+        nodes.kill(2);
+        IntStream.range(0, 3).forEach(partition -> produce(nodes, partition, 5));
+        assertThat(browser.sees("● Live", "Received 30 records")).doesNotContain("Skipped");
+    }
+
+    @Test
+    void shouldFindARecordBeforeTheEndTimeThatArrivedAfterANewerOne(VarveServer nodes) {
+        create(nodes, NewTopic.of("t", 1));
+        long noon = Instant.parse("2026-01-31T12:00:00Z").toEpochMilli();
+        try (var producer =
+                nodes.client().producer(Serde.string(), Serde.string()).build()) {
+            List.of(1, 9, 2, 8)
+                    .forEach(second -> producer.sendSync(ProducerRecord.<String, String>of("t", "second " + second)
+                            .timestamp(noon + 1000L * second)));
+        }
+
+        browser.open(nodes.http(1) + "#records?topic=t&until=2026-01-31+12:00:05")
+                .sees("2 records; no more results", "second 1", "second 2");
+    }
+
+    @Test
+    void shouldLeadFromARecordToItsWriterAndListThatClient(VarveServer nodes) throws IOException {
+        create(nodes, NewTopic.of("t", 1));
+        try (var client = VarveClient.builder()
+                        .bootstrap(nodes.bootstrap())
+                        .clientId("<b>till</b>")
+                        .build();
+                var producer = client.producer(Serde.string(), Serde.string()).build()) {
+            producer.sendSync(ProducerRecord.of("t", "bad"));
+
+            browser.open(nodes.http(1) + "#record?topic=t&partition=0&offset=0")
+                    .click("Who wrote it?")
+                    .sees("Producer id", "<b>till</b> grpc", "127.0.0.1 varve-java");
+            browser.looksRight("writer");
+            browser.click("Clients").click("topic").type("t\n").sees("<b>till</b> grpc", "1 open connection");
+            browser.looksRight("clients");
+        }
     }
 
     @Test

@@ -108,7 +108,7 @@ class SecureConsoleIT {
     }
 
     private static void explainsMissingPermissions(Browser browser, String console) throws IOException {
-        for (String page : List.of("users", "roles", "ACLs", "quotas", "reassignments")) {
+        for (String page : List.of("users", "roles", "ACLs", "quotas", "reassignments", "clients")) {
             browser.open(console + "/#" + page.toLowerCase(Locale.ROOT))
                     .sees("You do not have permission to see " + page, "varve acl allow ann describe");
         }
@@ -169,6 +169,24 @@ class SecureConsoleIT {
                     .doesNotEndWith("200");
             assertThat(ask(node, "ListTopics", "-H", "Authorization: " + SecureNode.basic("admin")))
                     .endsWith("200");
+        }
+    }
+
+    @Test
+    void shouldLogInABrowserByItsCertificateUntilThatIsRevoked(@TempDir Path directory) throws Exception {
+        try (SecureNode node = new SecureNode(directory)) {
+            node.userWithTopic("ann");
+            node.topic("salaries");
+            var issued = node.certificates.issue(Certificates.client("mapped-ann"));
+            try (Browser browser = Browser.showing(issued.certificate(), issued.key(), directory.resolve("home"))) {
+                assertThat(browser.open("https://127.0.0.1:" + node.files.httpPort())
+                                .sees("User:ann", "Topics: 1"))
+                        .doesNotContain("Password", "Log out", "salaries");
+
+                node.revoke(issued.serial());
+
+                browser.sees("revoked");
+            }
         }
     }
 
