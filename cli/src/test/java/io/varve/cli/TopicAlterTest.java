@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** D2, for a topic with the offsets 100 to 1,100 and 10,000 bytes, of which those from 900 on are local. */
+/** The topic has the offsets 100 to 1,100 and 10,000 bytes, of which those from 900 on are local. */
 @Timeout(60)
 class TopicAlterTest {
     private static final String WEEK = "604800000";

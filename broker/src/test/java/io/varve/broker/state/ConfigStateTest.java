@@ -54,25 +54,26 @@ class ConfigStateTest {
     }
 
     @Test
-    void shouldCopyAndRemoveConfigsQuotasCapsAndQueuesButNotThoseOfNodes() {
+    void shouldCopyAndRemoveConfigsQuotasCapsGroupsAndQueuesButNotThoseOfNodes() {
         source.security.quota("ann", 5, 6);
         source.image
                 .plus(config(EntityType.CLUSTER, "", "num.partitions", "6"))
                 .plus(config(EntityType.CLUSTER, "1", "scrub.bytes.per.second", "0"))
                 .plus(config(EntityType.TOPIC_PREFIX, "a.", "max.partitions", "9"))
                 .plus(config(EntityType.CLIENT_QUOTA, "users//clients/c", "producer_byte_rate", "7"))
+                .plus(config(EntityType.GROUP, "billing", "consumer.session.timeout.ms", "60000"))
                 .plus(new GroupConfigRecord("jobs", GroupConfig.NATIVE_DEFAULTS))
                 .plus(new GroupConfigRecord("plain", GroupConfig.of(Map.of("queue.order", "none"))));
 
         assertThat(kind(target).put(read(source), "").join()).isEmpty();
-        assertThat(read(target)).hasSize(6).isEqualTo(read(source));
+        assertThat(read(target)).hasSize(7).isEqualTo(read(source));
         target.withGroups().withQueues();
         assertThat(kind(target).remove(read(target)).join()).isEmpty();
         assertThat(read(target)).isEmpty();
     }
 
     @Test
-    void shouldCopyTheGuardAgainstDeletingTopics() { // D1
+    void shouldCopyTheGuardAgainstDeletingTopics() {
         source.image.plus(config(EntityType.CLUSTER, "", "delete.topic.enable", "false"));
 
         assertThat(kind(target).put(read(source), "").join()).isEmpty();

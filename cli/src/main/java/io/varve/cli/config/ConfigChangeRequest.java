@@ -48,7 +48,7 @@ public record ConfigChangeRequest(List<String> topics, Map<String, String> set, 
         return set;
     }
 
-    /** Says on standard error what the change deletes, and returns whether that can be any record (D2). */
+    /** Says on standard error what the change deletes, and returns whether that can be any record. */
     public boolean reportDeletions(AdminCalls calls) {
         if (Stream.concat(set.keySet().stream(), unset.stream()).noneMatch(DeletionEstimate.CONFIGS::contains)) {
             return false;

@@ -23,7 +23,7 @@ import java.util.concurrent.CompletionException;
 import java.util.function.ToLongFunction;
 
 /**
- * What a change of configs deletes from one topic (D2). It counts offsets, and assumes that a partition's records have equal sizes. <i>Immutable.</i>
+ * What a change of configs deletes from one topic. It counts offsets, and assumes that a partition's records have equal sizes. <i>Immutable.</i>
  *
  * @param deletes whether the change deletes records that the topic has now, or their number is unknown
  */

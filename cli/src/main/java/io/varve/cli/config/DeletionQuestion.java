@@ -6,7 +6,7 @@ import io.varve.cli.Confirmation;
 import java.io.IOException;
 import picocli.CommandLine.Mixin;
 
-/** The {@code -y} option of the commands that change topic configs (D2). Confined to the thread of the command. */
+/** The {@code -y} option of the commands that change topic configs. Confined to the thread of the command. */
 public final class DeletionQuestion {
 
     @Mixin

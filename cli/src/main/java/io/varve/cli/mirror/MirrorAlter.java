@@ -83,7 +83,7 @@ final class MirrorAlter extends LinkCommand {
         return ExitStatus.OK.code();
     }
 
-    /** Prints what the configs delete (D2). A config that the link no longer sets gets the source's value, which is not known here. */
+    /** Prints what the configs delete. A config that the link no longer sets gets the source's value, which is not known here. */
     private static boolean mayDelete(AdminCalls calls, MirrorDescription link, Map<String, String> after) {
         Map<String, String> before = link.getSettings().getConfigsMap();
         List<TopicConfigResult.Builder> changes = link.getTopicsList().stream()

@@ -16,6 +16,7 @@ import java.util.function.Predicate;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -33,6 +34,11 @@ class TidyTest {
     private static final Pattern CLASS_IN_DOCUMENT = Pattern.compile("`((?:[A-Z][a-z]+){2,})`");
 
     private static final Pattern DOCUMENT = Pattern.compile("\\bdocs/[\\w/-]+[.]md");
+
+    private static final Pattern DEFINED_RULE = Pattern.compile("(?m)(?<=^\\| |\\*)[A-Z]\\d+\\b");
+    private static final Pattern COMMENT = Pattern.compile("(?m)(?:^\\s*/?\\*|// ).*");
+    private static final Pattern CITED_RULE =
+            Pattern.compile("(?<=\\(|// |/\\*\\* |\\d, )[A-Z]\\d\\d?(?=[),:]|$| \\*/)");
 
     private static final SourceTree TREE = SourceTree.ofThisRepository();
     private static final List<Element> ELEMENTS = JavaSources.elements(TREE.javaFiles());
@@ -145,6 +151,26 @@ class TidyTest {
         assertThat(mentions("\\b(ARCHITECTURE|REPLICATION|FAULTS|GRPC|RATIS|CLIENT|CLI|EXAMPLES)([.]md| section| \\d)"))
                 .as("references to documents that are not in the repository")
                 .isEmpty();
+    }
+
+    @Test
+    void shouldCiteOnlyRulesThatTheManualDefines() {
+        Set<String> defined = TREE.textFiles().stream()
+                .filter(file -> TREE.name(file).startsWith("docs/internals/"))
+                .flatMap(file -> matches(DEFINED_RULE, SourceTree.text(file)))
+                .collect(Collectors.toSet());
+        assertThat(TREE.textFiles().stream()
+                        .filter(file -> TREE.name(file).matches(".*[.](java|js|proto)"))
+                        .flatMap(file -> matches(COMMENT, SourceTree.text(file))
+                                .flatMap(comment -> matches(CITED_RULE, comment))
+                                .filter(rule -> !defined.contains(rule))
+                                .map(rule -> TREE.name(file) + ": " + rule)))
+                .as("comments that cite a rule which no page in docs/internals defines")
+                .isEmpty();
+    }
+
+    private static Stream<String> matches(Pattern pattern, String text) {
+        return pattern.matcher(text).results().map(MatchResult::group);
     }
 
     @Test
