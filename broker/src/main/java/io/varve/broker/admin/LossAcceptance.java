@@ -73,7 +73,7 @@ public final class LossAcceptance {
         this.request = request;
         this.topic = AdminErrors.requirePartition(image, request.getTopic(), request.getPartition());
         this.partition = topic.partitions().get(request.getPartition());
-        this.name = topic.name() + "/" + request.getPartition();
+        this.name = topic.name() + ":" + request.getPartition();
     }
 
     /** Previews the loss and, if the request names the range, submits the command. */

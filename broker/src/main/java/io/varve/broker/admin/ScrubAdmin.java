@@ -83,7 +83,7 @@ public record ScrubAdmin(Supplier<MetadataImage> image, PeerCalls peers) {
         if (topic.partition(step.getPartition())
                 .filter(partition -> partition.replicas().contains(step.getNodeId()))
                 .isEmpty()) {
-            throw AdminErrors.invalid("node %d has no replica of %s/%d"
+            throw AdminErrors.invalid("node %d has no replica of %s:%d"
                     .formatted(step.getNodeId(), step.getTopic(), step.getPartition()));
         }
         var request = ScrubReplicaRequest.newBuilder()

@@ -91,7 +91,7 @@ final class UncleanElections {
         if (partition.hasLeader()) {
             return CompletableFuture.failedFuture(new BrokerException(
                     ErrorReason.ERROR_REASON_ELECTION_NOT_NEEDED,
-                    "partition %s/%d needs no recovery, because node %d leads it"
+                    "partition %s:%d needs no recovery, because node %d leads it"
                             .formatted(name, number, partition.leader()),
                     "list its replicas with `varve partition state %s:%d`".formatted(name, number)));
         }
@@ -99,7 +99,7 @@ final class UncleanElections {
     }
 
     private static Choice choose(PartitionRecovery wanted, ReplicaSurvey.Result found) {
-        String name = wanted.getTopic() + "/" + wanted.getPartition();
+        String name = wanted.getTopic() + ":" + wanted.getPartition();
         int node = wanted.getNodeId() == 0 ? recommended(name, found) : wanted.getNodeId();
         ReplicaSurvey.Answer answer = found.answers().stream()
                 .filter(one -> one.node() == node)
@@ -190,7 +190,7 @@ final class UncleanElections {
         boolean offline = outcome.state().filter(now -> !now.hasLeader()).isPresent();
         if (offline && error.getReason() == ErrorReason.ERROR_REASON_ELECTION_NOT_NEEDED) {
             error = unavailable(
-                            chosen.getTopic() + "/" + chosen.getPartition(),
+                            chosen.getTopic() + ":" + chosen.getPartition(),
                             "a replica with every committed record is on a node that is not fenced yet")
                     .error();
         }

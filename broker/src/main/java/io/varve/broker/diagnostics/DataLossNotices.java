@@ -72,7 +72,7 @@ final class DataLossNotices {
     private static ClusterProblem problem(Entry entry, long nowMillis) {
         TopicImage topic = entry.topic();
         DataLoss notice = entry.notice();
-        String name = topic.name() + "/" + notice.partition();
+        String name = topic.name() + ":" + notice.partition();
         LossEstimate loss = notice.loss();
         boolean once = notice.elections() == 1;
         String message = "%s had %s node %d at offset %d: %s"

@@ -34,7 +34,7 @@ public final class HoleProblems {
     private record Replica(String topic, int partition) {
         @Override
         public String toString() {
-            return topic + "/" + partition;
+            return topic + ":" + partition;
         }
     }
 

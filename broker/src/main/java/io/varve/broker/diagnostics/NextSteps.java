@@ -57,7 +57,7 @@ final class NextSteps {
 
     /** For a partition that has no leader in current metadata. */
     static String forOfflinePartition(ClusterSnapshot cluster, TopicImage topic, PartitionImage p) {
-        String recover = "`varve partition recover " + topic.name() + "/" + p.partition() + "`";
+        String recover = "`varve partition recover " + topic.name() + ":" + p.partition() + "`";
         List<Integer> down = p.replicas().stream().filter(cluster::isDown).toList();
         if (awaitsOperator(topic, p)) {
             return "with unclean.recovery=manual an operator chooses the leader: " + recover

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Node 3 was the only replica in sync of orders/0 and orders/1, and is fenced. Node 1 leads orders/2. */
+/** Node 3 was the only replica in sync of orders:0 and orders:1, and is fenced. Node 1 leads orders:2. */
 class RecoveryAdminTest {
     private static final List<Integer> ALL = List.of(1, 2, 3);
     private static final ErrorReason UNAVAILABLE = ErrorReason.ERROR_REASON_ELIGIBLE_LEADERS_NOT_AVAILABLE;

@@ -56,7 +56,7 @@ class ScrubAdminTest {
     @Test
     void shouldTellASilentNodeFromOneWithoutTheReplica() {
         assertThat(errorOn(2).getReason()).isEqualTo(ErrorReason.ERROR_REASON_NETWORK_EXCEPTION);
-        assertThat(errorOn(3).getMessage()).isEqualTo("node 3 has no replica of orders/0");
+        assertThat(errorOn(3).getMessage()).isEqualTo("node 3 has no replica of orders:0");
     }
 
     private Error errorOn(int node) {

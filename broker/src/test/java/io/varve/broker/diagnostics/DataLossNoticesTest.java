@@ -29,12 +29,12 @@ class DataLossNoticesTest {
         assertThat(notices)
                 .extracting(ClusterProblem::getMessage)
                 .containsExactly(
-                        "orders/0 had an unclean election and continued on node 1 at offset 5000: acknowledged records from"
+                        "orders:0 had an unclean election and continued on node 1 at offset 5000: acknowledged records from"
                                 + " offset 4990 on may be lost, and at least 1,710 are lost (offsets 5000 to 6709)",
-                        "orders/1 had 2 unclean elections and last continued on node 1 at offset 9: acknowledged records from"
+                        "orders:1 had 2 unclean elections and last continued on node 1 at offset 9: acknowledged records from"
                                 + " offset 7 on may be lost");
         assertThat(notices.get(0).getSinceMs()).isEqualTo(2000);
-        assertThat(notices.get(0).getNextStep()).contains("`varve cluster acknowledge orders/0`");
+        assertThat(notices.get(0).getNextStep()).contains("`varve cluster acknowledge orders:0`");
     }
 
     @Test
@@ -46,7 +46,7 @@ class DataLossNoticesTest {
         assertThat(DataLossNotices.of(image.get(), 3000))
                 .extracting(ClusterProblem::getMessage)
                 .containsExactly(
-                        "orders/0 lost 50 offsets without an intact copy, which an operator abandoned; the first is 50");
+                        "orders:0 lost 50 offsets without an intact copy, which an operator abandoned; the first is 50");
     }
 
     @Test
@@ -58,7 +58,7 @@ class DataLossNoticesTest {
         List<ClusterProblem> notices = DataLossNotices.of(image.get(), 3000);
 
         assertThat(notices).hasSize(6);
-        assertThat(notices.get(0).getMessage()).startsWith("orders/1500 ");
+        assertThat(notices.get(0).getMessage()).startsWith("orders:1500 ");
         assertThat(notices.get(5).getMessage()).startsWith("1995 more partitions");
     }
 
@@ -81,9 +81,9 @@ class DataLossNoticesTest {
                         DataLossNotices.of(image.get(), orders, OptionalInt.empty(), 20, 3000)))
                 .allSatisfy(notices -> {
                     assertThat(notices.get(0).getMessage())
-                            .startsWith("orders/51 ")
+                            .startsWith("orders:51 ")
                             .endsWith("every record that it had is lost");
-                    assertThat(notices.get(1).getMessage()).startsWith("orders/40 ");
+                    assertThat(notices.get(1).getMessage()).startsWith("orders:40 ");
                 });
     }
 

@@ -322,7 +322,7 @@ class FaultTableTest {
 
         assertThat(List.of(health().getProblems(0), topic().getProblems(0)))
                 .allSatisfy(problem -> assertThat(problem.getNextStep())
-                        .contains("an operator chooses", "`varve partition recover orders/0`"));
+                        .contains("an operator chooses", "`varve partition recover orders:0`"));
     }
 
     @Test
@@ -337,7 +337,7 @@ class FaultTableTest {
         assertThat(List.of(health().getProblemsList(), topic().getProblemsList()))
                 .allSatisfy(problems -> assertThat(problems)
                         .anySatisfy(problem -> assertThat(problem.getNextStep())
-                                .contains("start node 3", "`varve partition recover orders/0`")));
+                                .contains("start node 3", "`varve partition recover orders:0`")));
     }
 
     @Test

@@ -45,7 +45,7 @@ class HoleProblemsTest {
         assertThat(health().getHealthy()).isFalse();
         assertThat(health().getProblemsList()).singleElement().satisfies(problem -> {
             assertThat(problem.getReason()).isEqualTo("REPLICA_HOLE");
-            assertThat(problem.getMessage()).startsWith("node 2 cannot read offsets 600 to 649 of orders/1 (bad CRC)");
+            assertThat(problem.getMessage()).startsWith("node 2 cannot read offsets 600 to 649 of orders:1 (bad CRC)");
         });
         assertThat(explanations().ofNode(2, health()).getProblemsList()).isEqualTo(health().getProblemsList());
         assertThat(whyTopic(OptionalInt.empty())).isEqualTo(health().getProblemsList());
@@ -63,7 +63,7 @@ class HoleProblemsTest {
             assertThat(problem.getReason()).isEqualTo("NO_INTACT_COPY");
             assertThat(problem.getMessage()).contains("one of 2 holes", "copy of offsets 600 to 609", "node 3");
             assertThat(problem.getNextStep())
-                    .containsSubsequence("bring node 3 back", "`varve partition accept-loss orders/0`");
+                    .containsSubsequence("bring node 3 back", "`varve partition accept-loss orders:0`");
         });
     }
 
@@ -76,7 +76,7 @@ class HoleProblemsTest {
         List<ClusterProblem> problems = health().getProblemsList();
 
         assertThat(problems).hasSize(6);
-        assertThat(problems.get(0).getMessage()).contains("offset 5 of orders/7");
+        assertThat(problems.get(0).getMessage()).contains("offset 5 of orders:7");
         assertThat(problems.get(5).getAffectedPartitions()).isEqualTo(3);
     }
 

@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
         },
         footer = {
             "  varve cluster acknowledge",
-            "  varve cluster acknowledge orders/0",
+            "  varve cluster acknowledge orders:0",
             "  varve cluster acknowledge --all"
         })
 final class ClusterAcknowledge extends ReportCommand {
@@ -92,7 +92,7 @@ final class ClusterAcknowledge extends ReportCommand {
                 .sorted(Comparator.comparing(one -> one.getLostAllReplicas() || one.getKnownLostRecords() > 0))
                 .toList()) {
             table.row(
-                    notice.getTopic() + "/" + notice.getPartition(),
+                    notice.getTopic() + ":" + notice.getPartition(),
                     Instant.ofEpochMilli(notice.getTimeMs()).truncatedTo(ChronoUnit.SECONDS),
                     notice.getLeader(),
                     notice.getElections(),

@@ -108,7 +108,7 @@ final class ClusterScrub extends ReportCommand {
         for (ScrubFinding one : report.getFindingsList()) {
             String result = one.getHolesOpen() > 0 ? "damaged" : "repaired";
             table.row(
-                    one.getTopic() + "/" + one.getPartition(),
+                    one.getTopic() + ":" + one.getPartition(),
                     one.getNodeId(),
                     one.getHolesFound(),
                     one.getHolesOpen(),

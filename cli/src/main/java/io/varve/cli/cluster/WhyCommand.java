@@ -46,7 +46,7 @@ public final class WhyCommand extends ReportCommand {
             defaultValue = "cluster",
             description = {
                 "The resource to explain: cluster (default), a node id, a topic, TOPIC:PARTITION,"
-                        + " TOPIC/PARTITION, a consumer group, a queue, mqtt (the MQTT service), or mqtt-client/CLIENT_ID.",
+                        + " a consumer group, a queue, mqtt (the MQTT service), or mqtt-client/CLIENT_ID.",
                 "If a name is ambiguous, write node/ID, topic/NAME, group/NAME, queue/NAME or service/mqtt.",
             })
     private String resource = "cluster";

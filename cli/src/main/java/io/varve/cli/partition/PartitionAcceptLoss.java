@@ -39,10 +39,10 @@ import picocli.CommandLine.Parameters;
                     + " abandons it. Consumers then skip the range."
         },
         footer = {
-            "  varve partition accept-loss orders/0 --dry-run",
-            "  varve partition accept-loss orders/0",
+            "  varve partition accept-loss orders:0 --dry-run",
+            "  varve partition accept-loss orders:0",
             "  # The range may have held the markers of two producers' transactions.",
-            "  varve partition accept-loss orders/0 --commit 4001 --abort 4007"
+            "  varve partition accept-loss orders:0 --commit 4001 --abort 4007"
         })
 final class PartitionAcceptLoss extends ReportCommand {
     private static final int POLLS_MAX = 60;
@@ -51,7 +51,7 @@ final class PartitionAcceptLoss extends ReportCommand {
     @Mixin
     private Confirmation confirmation = new Confirmation();
 
-    @Parameters(paramLabel = "TOPIC/PARTITION", description = "The partition.")
+    @Parameters(paramLabel = "TOPIC:PARTITION", description = "The partition.")
     private PartitionName name = PartitionName.parse("");
 
     @Option(names = "--dry-run", description = "Only show what would be lost.")

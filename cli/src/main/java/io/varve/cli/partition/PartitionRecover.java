@@ -46,8 +46,8 @@ import picocli.CommandLine.Parameters;
         },
         footer = {
             "  # Compare the replicas, then elect the one on node 2.",
-            "  varve partition recover orders/0",
-            "  varve partition recover orders/0 --from 2",
+            "  varve partition recover orders:0",
+            "  varve partition recover orders:0 --from 2",
             "  varve partition recover --all --accept-data-loss"
         })
 final class PartitionRecover extends ReportCommand {

@@ -116,7 +116,7 @@ final class RecoveryReport {
                 .mapToLong(result -> result.getLeader().getKnownLostRecords())
                 .sum();
         String what = results.size() == 1
-                ? "Node %d leads %s/%d in epoch %d: %s"
+                ? "Node %d leads %s:%d in epoch %d: %s"
                         .formatted(
                                 first.getLeader().getNodeId(),
                                 first.getTopic(),
@@ -148,7 +148,7 @@ final class RecoveryReport {
     }
 
     static String name(RecoveryPlan plan) {
-        return plan.getTopic() + "/" + plan.getPartition();
+        return plan.getTopic() + ":" + plan.getPartition();
     }
 
     static String partitions(long count) {

@@ -52,7 +52,7 @@ class AfterQuorumRecoveryTest {
                         .build(),
                 DataLossNotice.newBuilder().setTopic("orders").build()));
 
-        assertThat(table).containsSubsequence("orders/0", "unknown", "audit/0", "all: no replica's disk is left");
+        assertThat(table).containsSubsequence("orders:0", "unknown", "audit:0", "all: no replica's disk is left");
     }
 
     @Test

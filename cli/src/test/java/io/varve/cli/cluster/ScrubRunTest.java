@@ -46,7 +46,7 @@ class ScrubRunTest {
 
         assertThat(run.refreshHoles()).isZero();
         assertThat(ClusterScrub.status(run.report())).isEqualTo(ExitStatus.OK);
-        assertThat(ClusterScrub.render(run.report())).containsPattern("orders/1 +2 +1 +0 +repaired");
+        assertThat(ClusterScrub.render(run.report())).containsPattern("orders:1 +2 +1 +0 +repaired");
     }
 
     @Test

@@ -31,7 +31,7 @@ class RecoveryReportTest {
                 .contains(
                         "The full loss is unknown, because the logs on node 1 cannot be read.",
                         "Every committed record is on node 1.",
-                        "`varve partition recover orders/0 --from 3`");
+                        "`varve partition recover orders:0 --from 3`");
     }
 
     @Test
@@ -45,7 +45,7 @@ class RecoveryReportTest {
                 .build();
 
         assertThat(RecoveryReport.overview(List.of(plan, unrecoverable), RecoveryPlan::getRecommendedNodeId))
-                .containsIgnoringWhitespaces("orders/0 3 6710 1 down records from", "orders/1 - - 2 damaged no replica")
+                .containsIgnoringWhitespaces("orders:0 3 6710 1 down records from", "orders:1 - - 2 damaged no replica")
                 .contains("the logs on nodes 1, 2 cannot be read", "record of 1 partition is on node 1");
         assertThat(RecoveryReport.recommendation(unrecoverable, true)).startsWith("No replica can be elected.");
     }
