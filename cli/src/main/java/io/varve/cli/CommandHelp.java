@@ -36,7 +36,9 @@ public final class CommandHelp {
                     List.of("topic", "partition", "group", "queue", "transaction", "config")),
             Map.entry("Manage schemas", List.of("schema")),
             Map.entry("Manage MQTT", List.of("mqtt")),
-            Map.entry("Operate a cluster", List.of("cluster", "why", "broker", "quorum", "reassign", "kubernetes")),
+            Map.entry(
+                    "Operate a cluster",
+                    List.of("cluster", "why", "client", "broker", "quorum", "reassign", "kubernetes")),
             Map.entry("Restore backups", List.of("remote")),
             Map.entry("Migrate from Kafka, or keep a standby cluster", List.of("mirror")),
             Map.entry("Manage security", List.of("user", "role", "acl", "quota", "cert")),

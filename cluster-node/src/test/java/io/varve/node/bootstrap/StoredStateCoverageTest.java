@@ -27,7 +27,7 @@ class StoredStateCoverageTest {
     static final Map<String, String> BY_KIND = Map.of(
             "access", "UserRecord UserRemovedRecord RuleRecord RuleRemovedRecord RevocationRecord entity:ROLE",
             "configs",
-                    "QuotaRecord GroupConfigRecord EntityConfigRecord entity:CLUSTER entity:CLIENT_QUOTA entity:TOPIC_PREFIX",
+                    "QuotaRecord GroupConfigRecord EntityConfigRecord entity:CLUSTER entity:CLIENT_QUOTA entity:TOPIC_PREFIX entity:GROUP",
             "schemas", "",
             "mqtt-routes", "MqttRouteRecord MqttRouteRemovedRecord MqttRoutesVersionRecord",
             "mqtt-retained", "mqtt:retained",

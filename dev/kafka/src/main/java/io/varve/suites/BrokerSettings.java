@@ -47,7 +47,8 @@ final class BrokerSettings {
     private static final String BOUND = "group[.](consumer|share)[.](min|max)[.].*[.](ms|locks|limit)";
 
     /** These tests compare responses with the timing that Kafka has by default. */
-    private static final String ASSERTS_TIMING = ".*(ConsumerProtocolMigration|ShareGroupHeartbeatRequest)Test.*";
+    private static final String ASSERTS_TIMING =
+            ".*((ConsumerProtocolMigration|ShareGroupHeartbeatRequest)Test|AlterAndDescribeGroupConfigs).*";
 
     private BrokerSettings() {}
 

@@ -243,7 +243,7 @@ class KafkaClientsIT {
             var group =
                     client.admin().groups().describe("wordcount-" + protocol).join();
             assertThat(group.listing().type()).isEqualTo(protocol);
-            assertThat(group.members().getFirst().assigned()).hasSize(4);
+            assertThat(group.members().getFirst().assignment().current()).hasSize(4);
         }
     }
 

@@ -233,8 +233,8 @@ public final class TopicConfigCatalog {
                         Long.MAX_VALUE,
                         WEEK_MILLIS,
                         "How long records are retained when cleanup.policy includes 'delete'. Batches are deleted"
-                                + " from the start of the log once their newest timestamp is older than this. The value -1"
-                                + " means no limit."),
+                                + " from the start of the log once both their newest timestamp and their arrival are older than"
+                                + " this. The value -1 means no limit."),
                 number(
                         SEGMENT_BYTES,
                         1024,

@@ -42,6 +42,7 @@ class AnswersTest {
     <W extends Enum<W>, E extends Enum<E>> void shouldMapEveryProtobufConstant(
             Class<W> wire, String prefix, Class<E> type) {
         List<String> unknown = Arrays.stream(wire.getEnumConstants())
+                .filter(value -> value != ConfigSource.CONFIG_SOURCE_GROUP) // The client describes no group configs.
                 .filter(value -> Answers.constant(type, prefix, value).name().equals("UNKNOWN"))
                 .map(Enum::name)
                 .toList();

@@ -18,7 +18,7 @@ public final class StreamsCount {
         settings.setProperty("application.id", "count");
         settings.setProperty("processing.guarantee", "exactly_once_v2");
         settings.setProperty("group.protocol", System.getProperty("group.protocol", "classic"));
-        if (settings.get("group.protocol").equals("classic")) {
+        if ("classic".equals(settings.get("group.protocol"))) {
             // Such a static member replaces its killed predecessor without waiting for the session timeout.
             settings.setProperty("group.instance.id", "count");
         }

@@ -182,7 +182,7 @@ class ShareGroupOffsetsTest {
 
     @Test
     void shouldAdvertiseShareGroups() throws IOException {
-        assertThat(shareVersion()).isEqualTo(1);
+        assertThat(shareVersion()).isEqualTo(2);
     }
 
     private int shareVersion() throws IOException {
