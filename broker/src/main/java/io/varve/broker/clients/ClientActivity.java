@@ -18,7 +18,7 @@ public final class ClientActivity {
     /** Stands for the node itself, and counts nothing. */
     public static final ClientActivity NONE = new ClientActivity(null, ClientIdentity.getDefaultInstance());
 
-    static final int TOPICS_LISTED = 5;
+    public static final int TOPICS_LISTED = 5;
 
     /** The name under which traffic is counted when the node has no room for another topic, or MQTT stores it in none. */
     private static final String OTHER_TOPICS = "";

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.clients;
 
-import io.varve.broker.security.Caller;
 import io.varve.proto.v1.ClientIdentity;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,18 +24,16 @@ public final class ClientConnection implements AutoCloseable {
     }
 
     /**
-     * Returns the caller of a request, whose traffic is counted from now on.
+     * Returns where the traffic of a request is counted.
      *
      * @param software as in a User-Agent header, {@code NAME/VERSION}; empty if the client named none
      */
-    public synchronized Caller track(Caller caller, String software) {
-        String clientId = shortened(caller.clientId(), ID_CHARS_MAX);
+    public synchronized ClientActivity track(String principal, String host, String id, String software) {
+        String clientId = shortened(id, ID_CHARS_MAX);
         String product = shortened(software, 2 * SOFTWARE_CHARS_MAX);
         for (Seen one : seen) {
-            if (one.clientId.equals(clientId)
-                    && one.principal.equals(caller.principal())
-                    && one.software.equals(product)) {
-                return caller.countedIn(one.activity);
+            if (one.clientId.equals(clientId) && one.principal.equals(principal) && one.software.equals(product)) {
+                return one.activity;
             }
         }
         if (seen.size() == CLIENTS_MAX) {
@@ -45,8 +42,8 @@ public final class ClientConnection implements AutoCloseable {
         String[] parts = product.split(" ", 2)[0].split("/", 2);
         ClientActivity activity = directory.attach(ClientIdentity.newBuilder()
                 .setProtocol(protocol)
-                .setPrincipal(caller.principal())
-                .setHost(caller.origin().host())
+                .setPrincipal(principal)
+                .setHost(host)
                 .setClientId(clientId)
                 .setSoftware(shortened(parts[0], SOFTWARE_CHARS_MAX))
                 .setSoftwareVersion(parts.length > 1 ? shortened(parts[1], SOFTWARE_CHARS_MAX) : "")
@@ -54,9 +51,9 @@ public final class ClientConnection implements AutoCloseable {
         if (isClosed) { // The login has outlasted the connection.
             activity.detached();
         } else {
-            seen.add(new Seen(caller.principal(), clientId, product, activity));
+            seen.add(new Seen(principal, clientId, product, activity));
         }
-        return caller.countedIn(activity);
+        return activity;
     }
 
     private static String shortened(String text, int chars) {

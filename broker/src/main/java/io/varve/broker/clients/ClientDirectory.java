@@ -27,10 +27,10 @@ public final class ClientDirectory {
     /** How often the node calls {@link #tick}. A rate covers the time since the tick before the last. */
     public static final Duration TICK = Duration.ofSeconds(5);
 
-    static final int WRITERS_LISTED = 100;
+    public static final int WRITERS_LISTED = 100;
 
     /** The most traffic comes first. The other keys make all nodes choose the same among idle clients. */
-    static final Comparator<ClientListing> ORDER = Comparator.comparingLong(
+    public static final Comparator<ClientListing> ORDER = Comparator.comparingLong(
                     (ClientListing one) -> -one.getProduceBytesPerSecond() - one.getConsumeBytesPerSecond())
             .thenComparing(one -> one.getClient().getPrincipal())
             .thenComparing(one -> one.getClient().getClientId())

@@ -232,6 +232,13 @@ public final class GroupOperations {
         return coordinator;
     }
 
+    /** As {@link #forSubscriber}, for a Streams member, which also learns the partitions of the topics that it writes. */
+    public GroupCoordinator forTopology(Caller caller, String group, List<String> read, List<String> written) {
+        GroupCoordinator coordinator = forSubscriber(caller, group, read);
+        written.forEach(topic -> caller.require(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, topic));
+        return coordinator;
+    }
+
     /**
      * For committing offsets in a transaction, together with {@link #forMember}.
      *

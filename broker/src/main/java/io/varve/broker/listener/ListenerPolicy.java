@@ -48,9 +48,8 @@ public record ListenerPolicy(String name, boolean tls, boolean requiresLogin, bo
     public static Caller caller(
             HttpCall call, Authentication authentication, Caller login, String name, Duration timeout) {
         Caller caller = login.during(name, Objects.requireNonNullElse(call.header("X-Client-Id"), ""), timeout);
-        return authentication
-                .clients()
-                .of(call.channel(), "http")
-                .track(caller, Objects.requireNonNullElse(call.header("User-Agent"), ""));
+        return caller.listedIn(
+                authentication.clients().of(call.channel(), "http"),
+                Objects.requireNonNullElse(call.header("User-Agent"), ""));
     }
 }

@@ -3,6 +3,7 @@ package io.varve.broker.security;
 
 import com.google.protobuf.Message;
 import io.varve.broker.clients.ClientActivity;
+import io.varve.broker.clients.ClientConnection;
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.error.Refusals;
 import io.varve.broker.quota.QuotaTable;
@@ -96,9 +97,9 @@ public final class Caller {
         return new Caller(this, call, clientId, timeout);
     }
 
-    /** Sets where the traffic of this request is counted, and returns this caller. */
-    public Caller countedIn(ClientActivity client) {
-        activity = client;
+    /** Lists the client, counts the traffic of this request under it, and returns this caller. */
+    public Caller listedIn(ClientConnection connection, String software) {
+        activity = connection.track(principal(), origin().host(), clientId(), software);
         return this;
     }
 

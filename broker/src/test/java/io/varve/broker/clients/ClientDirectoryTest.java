@@ -43,7 +43,7 @@ class ClientDirectoryTest implements LoopClock {
 
     @Test
     void shouldSplitAUserAgentAndShortenWhatTheClientChose() {
-        directory.open("http").track(caller("x".repeat(5000)), "curl/8.5.0 (Linux)");
+        caller("x".repeat(5000)).listedIn(directory.open("http"), "curl/8.5.0 (Linux)");
 
         var client = directory
                 .read(ReadClientsRequest.newBuilder().setLimit(1).build())
@@ -56,7 +56,7 @@ class ClientDirectoryTest implements LoopClock {
     @Test
     void shouldForgetAClientAMinuteAfterItLeftButRememberItsProducerId() {
         try (ClientConnection connection = directory.open("kafka")) {
-            connection.track(caller("brief"), "").activity().wrote("orders", 6, 10);
+            caller("brief").listedIn(connection, "").activity().wrote("orders", 6, 10);
         }
         IntStream.range(0, 12).forEach(_ -> tick());
         assertThat(list("")).containsExactly("brief 0 0 0 [orders]");
@@ -94,7 +94,7 @@ class ClientDirectoryTest implements LoopClock {
     }
 
     private ClientActivity connect(String clientId) {
-        return directory.open("kafka").track(caller(clientId), "").activity();
+        return caller(clientId).listedIn(directory.open("kafka"), "").activity();
     }
 
     private void tick() {

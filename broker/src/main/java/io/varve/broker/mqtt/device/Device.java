@@ -109,7 +109,7 @@ public final class Device {
         willBytes = connect.hasWill() ? connect.getWill().getSerializedSize() : 0;
         devices.socketsAccount.add(willBytes); // The relay keeps the will for the session's next coordinator.
         listener = connection;
-        listing.track(caller, "");
+        caller.listedIn(listing, "");
         devices.byClientId.put(clientId(), connection);
         session = devices.sessions.open(
                 connect.setPrincipal(caller.principal())

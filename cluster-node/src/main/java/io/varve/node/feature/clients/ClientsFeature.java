@@ -3,7 +3,7 @@ package io.varve.node.feature.clients;
 
 import io.grpc.ServiceDescriptor;
 import io.varve.broker.Broker;
-import io.varve.broker.clients.ClientAdmin;
+import io.varve.broker.admin.ClientAdmin;
 import io.varve.broker.clients.ClientDirectory;
 import io.varve.grpc.call.ServiceBinder;
 import io.varve.node.feature.Feature;

@@ -8,8 +8,10 @@ import io.varve.proto.v1.GroupMember;
 import io.varve.proto.v1.RemoveMemberResult;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.StreamsGroupDescribeResponseData.DescribedGroup;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TaskOffset;
@@ -23,7 +25,6 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 import org.apache.kafka.coordinator.group.generated.StreamsGroupTopologyValue.Subtopology;
 import org.apache.kafka.coordinator.group.generated.StreamsGroupTopologyValue.TopicInfo;
 import org.apache.kafka.coordinator.group.streams.StreamsGroup;
-import org.apache.kafka.coordinator.group.streams.StreamsGroupHeartbeatResult;
 import org.apache.kafka.coordinator.group.streams.StreamsTopology;
 import org.jspecify.annotations.Nullable;
 
@@ -39,14 +40,19 @@ public final class StreamsGroups {
         this.state = state;
     }
 
-    /** The result names the internal topics that the caller should create. A refusal is in its response. */
-    public Step<StreamsGroupHeartbeatResult> heartbeat(KafkaCaller caller, StreamsGroupHeartbeatRequestData request) {
+    /** @param creatableTopics the internal topics that the caller should create, by name */
+    public record Heartbeat(StreamsGroupHeartbeatResponseData data, Map<String, CreatableTopic> creatableTopics) {}
+
+    /** A refusal is in the response. */
+    public Step<Heartbeat> heartbeat(KafkaCaller caller, StreamsGroupHeartbeatRequestData request) {
         MemberMessages.checkGroup(request.groupId());
         try {
             groups.shares().requireNoQueue(request.groupId());
             admit(request);
             var result = groups.shard().streamsGroupHeartbeat(caller, request);
-            return groups.step(result, result.response());
+            return groups.step(
+                    result,
+                    new Heartbeat(result.response().data(), result.response().creatableTopics()));
         } catch (ApiException e) {
             return refused(Errors.forException(e), e);
         } catch (IllegalArgumentException | IllegalStateException | IndexOutOfBoundsException e) {
@@ -57,11 +63,11 @@ public final class StreamsGroups {
         }
     }
 
-    private static Step<StreamsGroupHeartbeatResult> refused(Errors error, RuntimeException cause) {
+    private static Step<Heartbeat> refused(Errors error, RuntimeException cause) {
         var response = new StreamsGroupHeartbeatResponseData()
                 .setErrorCode(error.code())
                 .setErrorMessage(cause.getMessage());
-        return Step.of(List.of(), StreamsGroupHeartbeatResult.forError(response));
+        return Step.of(List.of(), new Heartbeat(response, Map.of()));
     }
 
     /** A member's offsets of tasks are kept without a record, so it may report no more of them than there are tasks. */

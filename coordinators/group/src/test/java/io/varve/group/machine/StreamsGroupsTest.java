@@ -24,7 +24,6 @@ import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TopicInf
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Topology;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.coordinator.group.streams.StreamsGroupHeartbeatResult;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -198,14 +197,14 @@ class StreamsGroupsTest {
                 .setWarmupTasks(List.of());
     }
 
-    private StreamsGroupHeartbeatResult beat(String member) {
+    private StreamsGroups.Heartbeat beat(String member) {
         return send(new StreamsGroupHeartbeatRequestData()
                 .setGroupId("app")
                 .setMemberId(member)
                 .setMemberEpoch(epochs.get(member)));
     }
 
-    private StreamsGroupHeartbeatResult send(StreamsGroupHeartbeatRequestData request) {
+    private StreamsGroups.Heartbeat send(StreamsGroupHeartbeatRequestData request) {
         var result =
                 log.write(groups -> groups.streams().heartbeat(CALLER, request)).get();
         epochs.put(request.memberId(), result.data().memberEpoch());

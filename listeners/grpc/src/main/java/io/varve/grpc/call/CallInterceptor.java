@@ -148,10 +148,9 @@ public final class CallInterceptor implements ServerInterceptor {
             uncount = caller.openCall();
             Channel channel = GrpcConnections.channel(call);
             if (channel != null && scope != Scope.SCOPE_OPEN) {
-                authentication
-                        .clients()
-                        .of(channel, "grpc")
-                        .track(caller, Objects.requireNonNullElse(headers.get(USER_AGENT), ""));
+                caller.listedIn(
+                        authentication.clients().of(channel, "grpc"),
+                        Objects.requireNonNullElse(headers.get(USER_AGENT), ""));
             }
         } catch (RuntimeException refusal) {
             Replies.close(call, Replies.status(refusal));

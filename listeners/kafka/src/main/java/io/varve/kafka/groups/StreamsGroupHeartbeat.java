@@ -6,6 +6,7 @@ import io.varve.broker.error.BrokerException;
 import io.varve.broker.security.Caller;
 import io.varve.group.GroupCoordinator;
 import io.varve.group.machine.KafkaCaller;
+import io.varve.group.machine.StreamsGroups;
 import io.varve.kafka.topics.CreateTopics;
 import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
@@ -13,14 +14,13 @@ import io.varve.kafka.wire.Handler;
 import io.varve.metadata.image.FeatureRange;
 import io.varve.metadata.machine.FeatureLevels;
 import io.varve.metadata.topic.TopicNames;
-import io.varve.proto.v1.Operation;
-import io.varve.proto.v1.Resource;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
@@ -31,7 +31,6 @@ import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TopicInf
 import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.StreamsGroupHeartbeatResponse.Status;
-import org.apache.kafka.coordinator.group.streams.StreamsGroupHeartbeatResult;
 
 /** The heartbeat of a Kafka Streams thread with {@code group.protocol=streams}. It also creates the application's internal topics, as the caller. */
 public record StreamsGroupHeartbeat(Broker broker) implements Handler<StreamsGroupHeartbeatRequestData> {
@@ -42,13 +41,16 @@ public record StreamsGroupHeartbeat(Broker broker) implements Handler<StreamsGro
     public void handle(Call call, StreamsGroupHeartbeatRequestData request) {
         List<Subtopology> parts =
                 request.topology() == null ? List.of() : request.topology().subtopologies();
-        GroupCoordinator coordinator = broker.groups().forMember(call.caller(), request.groupId());
+        List<String> read = names(parts, Subtopology::sourceTopics, Subtopology::repartitionSourceTopics);
+        List<String> written = names(parts, Subtopology::repartitionSinkTopics, Subtopology::stateChangelogTopics);
+        GroupCoordinator coordinator;
         try {
+            coordinator = broker.groups().forTopology(call.caller(), request.groupId(), read, written);
             FeatureLevels.below(broker.image().get(), FeatureRange.STREAMS_GROUPS)
                     .ifPresent(refusal -> {
                         throw Errors.UNSUPPORTED_VERSION.exception(refusal.message());
                     });
-            checkTopology(call.caller(), parts);
+            checkTopology(parts, read, written);
             check(request);
         } catch (ApiException | BrokerException e) {
             // The response that Kafka's classes build from an exception has no message.
@@ -68,7 +70,7 @@ public record StreamsGroupHeartbeat(Broker broker) implements Handler<StreamsGro
     }
 
     private CompletableFuture<StreamsGroupHeartbeatResponseData> createTopics(
-            Caller caller, StreamsGroupHeartbeatResult result) {
+            Caller caller, StreamsGroups.Heartbeat result) {
         var request = new CreateTopicsRequestData();
         result.creatableTopics().values().forEach(topic -> request.topics().add(topic.duplicate()));
         return new CreateTopics(broker)
@@ -89,33 +91,32 @@ public record StreamsGroupHeartbeat(Broker broker) implements Handler<StreamsGro
                 });
     }
 
-    private static void checkTopology(Caller caller, List<Subtopology> parts) {
+    private static List<String> names(
+            List<Subtopology> parts,
+            Function<Subtopology, List<String>> named,
+            Function<Subtopology, List<TopicInfo>> internal) {
+        return parts.stream()
+                .flatMap(part -> Stream.concat(
+                        named.apply(part).stream(),
+                        internal.apply(part).stream().map(TopicInfo::name)))
+                .toList();
+    }
+
+    private static void checkTopology(List<Subtopology> parts, List<String> read, List<String> written) {
+        Stream.concat(read.stream(), written.stream())
+                .flatMap(topic -> TopicNames.problem(topic, false).stream())
+                .findFirst()
+                .ifPresent(problem -> {
+                    throw Errors.STREAMS_INVALID_TOPOLOGY.exception("the topology has an invalid topic: " + problem);
+                });
         Set<String> sources = new HashSet<>();
-        for (Subtopology part : parts) {
-            List<String> read = Stream.concat(
-                            part.sourceTopics().stream(),
-                            part.repartitionSourceTopics().stream().map(TopicInfo::name))
-                    .toList();
-            Stream.of(
-                            read.stream(),
-                            part.repartitionSinkTopics().stream(),
-                            part.stateChangelogTopics().stream().map(TopicInfo::name))
-                    .flatMap(names -> names)
-                    .forEach(topic -> {
-                        TopicNames.problem(topic, false).ifPresent(problem -> {
-                            throw Errors.STREAMS_INVALID_TOPOLOGY.exception(
-                                    "the topology has an invalid topic: " + problem);
-                        });
-                        caller.require(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, topic);
-                    });
-            for (String topic : read) {
-                // A member would otherwise be assigned tasks that it cannot run.
-                caller.require(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic);
-                if (!sources.add(topic)) { // This bounds the tasks by the cluster's partitions.
-                    throw Errors.STREAMS_INVALID_TOPOLOGY.exception(
-                            "topic " + topic + " is the source of several subtopologies");
-                }
+        for (String topic : read) {
+            if (!sources.add(topic)) { // This bounds the tasks by the cluster's partitions.
+                throw Errors.STREAMS_INVALID_TOPOLOGY.exception(
+                        "topic " + topic + " is the source of several subtopologies");
             }
+        }
+        for (Subtopology part : parts) {
             if (part.stateChangelogTopics().stream().anyMatch(topic -> topic.partitions() != 0)) {
                 throw Errors.STREAMS_INVALID_TOPOLOGY.exception(
                         "a changelog topic cannot have a partition count of its own");

@@ -156,7 +156,7 @@ public final class KafkaConnection implements FrameHandler {
     /** Returns the caller of one request. A client is listed from its first request after the login, so that it does not also appear as anonymous. */
     Caller caller(ApiKeys key, String clientId, Duration timeout) {
         Caller caller = login.caller().during(key.name, clientId, timeout);
-        return Login.precedesLogin(key) ? caller : listing.track(caller, software);
+        return Login.precedesLogin(key) ? caller : caller.listedIn(listing, software);
     }
 
     void setSoftware(String name, String version) {

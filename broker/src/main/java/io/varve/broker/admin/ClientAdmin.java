@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.varve.broker.clients;
+package io.varve.broker.admin;
 
 import com.google.protobuf.Message;
-import io.varve.broker.admin.AdminErrors;
+import io.varve.broker.clients.ClientActivity;
+import io.varve.broker.clients.ClientDirectory;
 import io.varve.broker.data.DataPlane;
 import io.varve.broker.data.ReadSession;
 import io.varve.broker.error.BrokerException;
@@ -56,7 +57,8 @@ public record ClientAdmin(ClientDirectory directory, DataPlane data, Executor ca
     public CompletableFuture<ListClientsResponse> listClients(Caller caller, ListClientsRequest request) {
         caller.authorize(request);
         if (!request.getTopic().isEmpty()) {
-            requireTopic(caller, request.getTopic());
+            caller.require(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, request.getTopic());
+            AdminErrors.requireTopic(data.router().image(), request.getTopic());
         }
         int limit = request.getLimit() == 0 ? LIMIT_DEFAULT : request.getLimit();
         if (limit < 0 || limit > LIMIT_MAX) {
@@ -106,7 +108,7 @@ public record ClientAdmin(ClientDirectory directory, DataPlane data, Executor ca
 
     public CompletableFuture<FindWriterResponse> findWriter(Caller caller, FindWriterRequest request) {
         caller.authorize(request);
-        requireTopic(caller, request.getTopic());
+        AdminErrors.requireTopic(data.router().image(), request.getTopic());
         requireLevel();
         return producerId(caller, request).thenCompose(producerId -> {
             var question = ReadWritersRequest.newBuilder()
@@ -169,11 +171,6 @@ public record ClientAdmin(ClientDirectory directory, DataPlane data, Executor ca
             return "no node remembers who used the producer id; a node forgets that when it restarts, or has seen too many clients";
         }
         return writers.size() > 1 ? "several clients have used the producer id, as HTTP clients of one user do" : "";
-    }
-
-    private void requireTopic(Caller caller, String topic) {
-        caller.require(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, topic);
-        AdminErrors.requireTopic(data.router().image(), topic);
     }
 
     private void requireLevel() {
