@@ -26,6 +26,9 @@ final class BrokerSettings {
             entry("broker.rack", "node.rack"),
             entry("compression.type", "topic.default.compression.type"),
             entry("group.share.max.size", "group.consumer.max.size"),
+            entry("group.streams.heartbeat.interval.ms", "group.consumer.heartbeat.interval.ms"),
+            entry("group.streams.initial.rebalance.delay.ms", "group.initial.rebalance.delay.ms"),
+            entry("group.streams.session.timeout.ms", "group.consumer.session.timeout.ms"),
             entry("log.cleanup.policy", "topic.default.cleanup.policy"),
             entry("log.message.timestamp.type", "topic.default.message.timestamp.type"),
             entry("log.retention.check.interval.ms", "retention.check.interval.ms"),
@@ -33,6 +36,8 @@ final class BrokerSettings {
             entry("log.segment.bytes", "topic.default.segment.bytes"),
             entry("message.max.bytes", "topic.default.max.message.bytes"),
             entry("min.insync.replicas", "topic.default.min.insync.replicas"));
+    private static final Map<String, Integer> MINIMUMS =
+            Map.of("group.min.session.timeout.ms", 1, "group.consumer.session.timeout.ms", 1000);
     private static final String SELECTOR = "replica.selector.class";
     private static final Set<String> CLUSTER_CONFIGS = Set.of(
             "num.partitions", "default.replication.factor", "delete.topic.enable", "unclean.leader.election.enable");
@@ -44,11 +49,12 @@ final class BrokerSettings {
             "group.share.record.lock.duration.ms",
             "group.share.session.timeout.ms");
     /** Kafka checks the settings above against these bounds. Varve's are fixed, and wider. */
-    private static final String BOUND = "group[.](consumer|share)[.](min|max)[.].*[.](ms|locks|limit)";
+    private static final String BOUND = "group[.](consumer|share|streams)[.](min|max)[.].*[.](ms|locks|limit)";
 
     /** These tests compare responses with the timing that Kafka has by default. */
     private static final String ASSERTS_TIMING =
-            ".*((ConsumerProtocolMigration|ShareGroupHeartbeatRequest)Test|AlterAndDescribeGroupConfigs).*";
+            ".*((ConsumerProtocolMigration|(Share|Streams)GroupHeartbeatRequest)Test"
+                    + "|AlterAndDescribeGroupConfigs|ConfigCommandIntegrationTest#.*Group).*";
 
     private BrokerSettings() {}
 
@@ -87,6 +93,8 @@ final class BrokerSettings {
     static Map<String, String> ofNode(Map<String, String> selected) {
         Map<String, String> settings = only(SAME_NAME, selected);
         only(RENAMED.keySet(), selected).forEach((name, value) -> settings.put(RENAMED.get(name), value));
+        MINIMUMS.forEach((name, least) ->
+                settings.computeIfPresent(name, (_, value) -> "" + Math.max(least, Integer.parseInt(value))));
         if (selected.containsKey(SELECTOR)) {
             settings.put("replica.selector", "rack");
         }

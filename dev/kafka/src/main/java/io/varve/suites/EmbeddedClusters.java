@@ -44,6 +44,8 @@ final class EmbeddedClusters {
         for (String check : List.of("verifyShareGroupStateTopicRecordsProduced", "verifyYammerMetricCount")) {
             Patch.replace("org.apache.kafka.clients.consumer.ShareConsumerTest", check, (self, arguments) -> null);
         }
+        // It clears the broker's metrics with a helper that Kafka 4.4 does not have.
+        Patch.replace("org.apache.kafka.clients.consumer.ShareConsumerTest", "tearDown", (self, arguments) -> null);
         Patch.replace(HELPERS, "shutdownServers", (self, arguments) -> {
             if (arguments[1].equals(false)) {
                 throw Case.skip("recreates its brokers");

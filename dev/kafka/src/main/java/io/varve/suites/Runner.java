@@ -107,7 +107,7 @@ final class Runner implements TestExecutionListener {
         boolean unused = Thread.interrupted();
         Optional<String> reasonToSkip = Case.current().end();
         boolean needsOlderBroker = result.getThrowable().orElse(null) instanceof NoSuchMethodError
-                && failure.contains(" kafka.server."); // The clients' suite is compiled against an older release.
+                && failure.contains(" kafka."); // The clients' suite is compiled against an older release.
         if (reasonToSkip.isPresent() || needsOlderBroker || result.getStatus() == TestExecutionResult.Status.ABORTED) {
             report(cases, "skipped", reasonToSkip.orElse(failure));
         } else {
