@@ -166,6 +166,7 @@ class EveryKafkaKeyIT {
                                 ? 2
                                 : field.matches(".*(pattern_type|operation|permission).*") ? 3 : 0);
             case "INT16" -> (short) 1;
+            case "UINT16" -> 1;
             case "INT32" -> field.equals("response_partition_limit") ? 1 : 0;
             case "INT64" -> 0L;
             case "FLOAT64" -> 1.0;
