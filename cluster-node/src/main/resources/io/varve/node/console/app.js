@@ -105,7 +105,7 @@ async function refresh(mine) {
     Object.assign(mine, { content: await mine.page.load(mine.query, nodes), at: Date.now(), error: null });
   } catch (error) {
     mine.error = error;
-    if (error.status === 401 && mine === visit) askForLogin(isLoggedIn() ? error : null);
+    if (error.status === 401 && mine === visit) askForLogin(isLoggedIn() || me ? error : null);
   }
   mine.isLoading = false;
   draw();

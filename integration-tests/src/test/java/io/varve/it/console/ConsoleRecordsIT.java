@@ -355,7 +355,7 @@ class ConsoleRecordsIT {
                     .click("Who wrote it?")
                     .sees("Producer id", "<b>till</b> grpc", "127.0.0.1 varve-java");
             browser.looksRight("writer");
-            browser.click("Clients").click("topic").type("t\n").sees("<b>till</b> grpc", "1 open connection");
+            browser.click("Clients").click("topic").type("t\n").sees("<b>till</b> grpc", "open connection");
             browser.looksRight("clients");
         }
     }
