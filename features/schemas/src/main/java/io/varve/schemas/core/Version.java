@@ -7,11 +7,13 @@ import com.google.common.primitives.Ints;
 import io.varve.broker.security.ClientText;
 import io.varve.proto.v1.Schema;
 import io.varve.proto.v1.SchemaReference;
+import io.varve.proto.v1.SchemaType;
 import io.varve.proto.v1.SchemaVersion;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.UUID;
+import java.util.regex.Pattern;
 
 /** One version of a subject. <i>Immutable.</i> */
 public record Version(String subject, int number, int id, Schema schema, boolean isDeleted, UUID guid) {
@@ -19,6 +21,9 @@ public record Version(String subject, int number, int id, Schema schema, boolean
     private static final int OVERHEAD_BYTES = 500;
 
     private static final int REFERENCE_BYTES = 160;
+
+    /** The beginnings of a JSON Schema with which a stored Avro schema can have the same text. */
+    private static final Pattern LIKE_AVRO = Pattern.compile("\\{\"type\":\"(string|boolean|null|array)\"");
 
     Version(String subject, int number, int id, Schema schema, boolean isDeleted) {
         this(subject, number, id, schema, isDeleted, guidOf(schema));
@@ -34,6 +39,11 @@ public record Version(String subject, int number, int id, Schema schema, boolean
         }
         for (String json : List.of(schema.getMetadataJson(), schema.getRuleSetJson())) {
             hasher.putString(json.isEmpty() ? "" : "\1" + json, StandardCharsets.UTF_8);
+        }
+        // The hash of all other schemas omits the type, as Confluent's does.
+        if (schema.getType() == SchemaType.SCHEMA_TYPE_JSON
+                && LIKE_AVRO.matcher(schema.getText()).lookingAt()) {
+            hasher.putByte((byte) 2);
         }
         ByteBuffer hash = ByteBuffer.wrap(hasher.hash().asBytes());
         return new UUID(hash.getLong(), hash.getLong());

@@ -74,6 +74,17 @@ class RestListenerTest {
     }
 
     @Test
+    void shouldGiveDifferentGuidsToAnAvroSchemaAndAJsonSchemaWithTheSameText() {
+        node.headers.put("Confluent-Accept-Unknown-Properties", "true");
+        String text = "{'type':'string','title':'Name'}";
+        String avro = node.register("a", text).replaceAll(".*'guid':'|'}|-", "");
+        String json = node.register("j", text, "'schemaType':'JSON'").replaceAll(".*'guid':'|'}|-", "");
+
+        assertThat(node.decode("01" + avro + "0278").getJson()).isEqualTo("\"x\"");
+        assertThat(node.decode("01" + json + "227822").getJson()).isEqualTo("\"x\"");
+    }
+
+    @Test
     void shouldKeepEveryCharacterOfASubjectExceptControlCharacters() {
         node.register("a%2Fb+%3Ci%3E%C3%A4%25", "'int'");
 
