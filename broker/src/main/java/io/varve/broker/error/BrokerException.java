@@ -11,6 +11,7 @@ import io.varve.proto.v1.Outcome;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +63,8 @@ public final class BrokerException extends RuntimeException {
         if (cause instanceof MetadataRejection rejection) {
             return errorOf(rejection.error(), rejection.outcome());
         }
-        if (cause instanceof TimeoutException) {
+        // A pool rejects the rest of a request when it is full, or when the node has stopped it.
+        if (cause instanceof TimeoutException || cause instanceof RejectedExecutionException) {
             return ErrorReasons.error(
                     ErrorReason.ERROR_REASON_REQUEST_TIMED_OUT,
                     "the cluster did not complete the request in time",
