@@ -49,13 +49,15 @@ public final class ConsumerConfigAdmin {
         defaults.put(name, Long.toString(time.toMillis()));
     }
 
-    /** Returns every config of a group, by name. It checks no ACLs. */
+    /** Returns the configs of a group, by name. It checks no ACLs. */
     public List<ConfigValue> values(MetadataImage image, String group) {
         return values(ConsumerGroupConfigs.of(image, group));
     }
 
     private List<ConfigValue> values(Map<String, String> set) {
         return defaults.entrySet().stream()
+                .filter(config ->
+                        set.containsKey(config.getKey()) || !ConsumerGroupConfigs.INTERNAL.contains(config.getKey()))
                 .map(config -> ConfigValue.newBuilder()
                         .setName(config.getKey())
                         .setValue(set.getOrDefault(config.getKey(), config.getValue()))

@@ -30,7 +30,8 @@ class ConsumerConfigAdminTest {
         assertThat(node.image.get().hasGroupConfig("billing")).isFalse();
         assertThat(node.broker.admin().consumerConfigs().values(node.image.get(), "billing"))
                 .map(config -> config.getName() + "=" + config.getValue())
-                .contains(SESSION + "=60000", "streams.session.timeout.ms=15000");
+                .contains(SESSION + "=60000", "streams.session.timeout.ms=15000")
+                .noneMatch(config -> config.startsWith("streams.num.warmup.replicas"));
     }
 
     @ParameterizedTest
@@ -38,6 +39,7 @@ class ConsumerConfigAdminTest {
         "consumer.sesion.timeout.ms, 9000, the nearest is \"consumer.session.timeout.ms\"",
         "consumer.heartbeat.interval.ms, 20s, must be below consumer.session.timeout.ms = 15000",
         "streams.num.standby.replicas, 3, 0 to 2",
+        "streams.num.warmup.replicas, 21, 0 to 20",
         "streams.rack.aware.assignment.tags, 'zone,zone', distinct"
     })
     void shouldRefuseAnInvalidConfig(String name, String value, String why) {

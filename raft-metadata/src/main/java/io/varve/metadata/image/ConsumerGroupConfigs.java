@@ -27,6 +27,10 @@ public final class ConsumerGroupConfigs {
     public static final String HEARTBEAT_INTERVAL_MS = ".heartbeat.interval.ms";
     public static final String INITIAL_DELAY_MS = "streams.initial.rebalance.delay.ms";
 
+    /** The configs that are internal in Kafka. As there, a description has them only if they are set. */
+    public static final Set<String> INTERNAL = Set.of("streams.task.offset.interval.ms", "streams.num.warmup.replicas");
+
+    private static final String NO_EFFECT = "Accepted for compatibility with Kafka. It has no effect.";
     private static final SortedMap<String, TopicConfigKey> KEYS = keys();
 
     private ConsumerGroupConfigs() {}
@@ -50,10 +54,7 @@ public final class ConsumerGroupConfigs {
                     "0",
                     "The minimum time between two assignments."));
             keys.add(key(
-                    protocol + ".assignor.offload.enable",
-                    new OneOf(List.of("false", "true")),
-                    "false",
-                    "Accepted for compatibility with Kafka. It has no effect."));
+                    protocol + ".assignor.offload.enable", new OneOf(List.of("false", "true")), "false", NO_EFFECT));
         }
         keys.add(key(
                 INITIAL_DELAY_MS,
@@ -65,6 +66,13 @@ public final class ConsumerGroupConfigs {
                 new WholeNumber(0, 2),
                 "0",
                 "The number of other instances that keep a copy of each task's state."));
+        keys.add(key(
+                "streams.task.offset.interval.ms",
+                new WholeNumber(15_000, Integer.MAX_VALUE),
+                "60000",
+                "How often a member reports the offsets of its tasks."));
+        keys.add(key("streams.num.warmup.replicas", new WholeNumber(0, 20), "2", NO_EFFECT));
+        keys.add(key("streams.acceptable.recovery.lag", new WholeNumber(0, Long.MAX_VALUE), "10000", NO_EFFECT));
         keys.add(key("streams.assignor.name", new OneOf(List.of("sticky")), "sticky", "The assignor of tasks."));
         keys.add(key(
                 "streams.rack.aware.assignment.tags",
