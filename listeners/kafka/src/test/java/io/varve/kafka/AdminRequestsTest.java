@@ -29,6 +29,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.InvalidPartitionsException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.UnknownTopicIdException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
@@ -160,7 +161,7 @@ class AdminRequestsTest {
                                 new ConfigResource(ConfigResource.Type.BROKER, "1"),
                                 List.of(new AlterConfigOp(new ConfigEntry("a", "b"), OpType.SET))))
                         .all(),
-                InvalidConfigurationException.class,
+                InvalidRequestException.class,
                 "node.yaml");
     }
 

@@ -2,6 +2,7 @@
 package io.varve.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.varve.broker.diagnostics.ThrottlingNotices;
 import java.util.HashMap;
@@ -67,6 +68,18 @@ class ClientQuotasTest {
                             .entities()
                             .get())
                     .containsOnlyKeys(new ClientQuotaEntity(Map.of("user", "ann")));
+        }
+    }
+
+    @Test
+    void shouldRefuseTheRatesAndFiltersThatKafkaRefuses() {
+        assertThatThrownBy(() -> set(TEST_CLIENT, "producer_byte_rate", 100.5))
+                .hasMessageContaining("use a whole number");
+        var mixed = ClientQuotaFilter.contains(List.of(
+                ClientQuotaFilterComponent.ofEntityType("ip"), ClientQuotaFilterComponent.ofEntityType("user")));
+        try (Admin admin = listener.admin()) {
+            assertThatThrownBy(admin.describeClientQuotas(mixed).entities()::get)
+                    .hasMessageContaining("cannot combine");
         }
     }
 

@@ -82,6 +82,9 @@ public record ClientQuotas(Broker broker) {
                 throw Errors.INVALID_REQUEST.exception("the filter names the entity type " + type + " twice");
             }
         }
+        if (filter.size() > 1 && filter.containsKey(ClientQuotaEntity.IP)) {
+            throw Errors.INVALID_REQUEST.exception("a filter cannot combine the entity type ip with user or client-id");
+        }
         return filter;
     }
 
@@ -147,6 +150,10 @@ public record ClientQuotas(Broker broker) {
                                     .toList()));
             if (!op.remove() && !type.accepts(op.value())) {
                 throw QuotaChange.notAccepted(type, op.value());
+            }
+            if (!op.remove() && type.isByteRate() && op.value() != Math.rint(op.value())) {
+                throw Errors.INVALID_REQUEST.exception(
+                        op.key() + "=" + QuotaType.text(op.value()) + " is not a valid quota: use a whole number");
             }
             if (values.put(type, op.remove() ? 0 : op.value()) != null) {
                 throw Errors.INVALID_REQUEST.exception("the quota " + op.key() + " is named twice");

@@ -10,6 +10,7 @@ import io.varve.kafka.wire.Call;
 import io.varve.kafka.wire.Codes;
 import io.varve.kafka.wire.DuplicateNames;
 import io.varve.metadata.controller.TopicRequests;
+import io.varve.metadata.image.ClusterConfigCatalog;
 import io.varve.metadata.image.MetadataError;
 import io.varve.metadata.image.MetadataImage;
 import io.varve.metadata.image.TopicImage;
@@ -179,9 +180,18 @@ public record AlterConfigs(Broker broker) {
         if (change.getSetCount() + change.getUnsetCount() == 0) {
             return resultOf(one, CompletableFuture.completedFuture(change));
         }
+        // Kafka has INVALID_CONFIG for a wrong value, and INVALID_REQUEST for a config that cannot change at run time.
+        boolean isFixed = change.getSetMap().keySet().stream()
+                .anyMatch(name -> ClusterConfigCatalog.find(name).isEmpty());
         return resultOf(
-                one,
-                broker.admin().configs().clusterConfigChanges(call.caller()).submit(change));
+                        one,
+                        broker.admin()
+                                .configs()
+                                .clusterConfigChanges(call.caller())
+                                .submit(change))
+                .thenApply(result -> isFixed && result.code() == Errors.INVALID_CONFIG.code()
+                        ? new Result(one.type(), one.name(), Errors.INVALID_REQUEST.code(), result.message())
+                        : result);
     }
 
     private static CompletableFuture<Result> resultOf(Wanted one, CompletableFuture<?> altered) {
