@@ -46,6 +46,11 @@ final class EmbeddedClusters {
         }
         // It clears the broker's metrics with a helper that Kafka 4.4 does not have.
         Patch.replace("org.apache.kafka.clients.consumer.ShareConsumerTest", "tearDown", (self, arguments) -> null);
+        // Varve always has the ELR, so these tests keep it on both systems.
+        for (String test : List.of(
+                "kafka.api.PlaintextAdminIntegrationTest", "org.apache.kafka.server.UncleanLeaderElectionTest")) {
+            Patch.replace(test, "disableEligibleLeaderReplicas", (self, arguments) -> null);
+        }
         Patch.replace(HELPERS, "shutdownServers", (self, arguments) -> {
             if (arguments[1].equals(false)) {
                 throw Case.skip("recreates its brokers");
