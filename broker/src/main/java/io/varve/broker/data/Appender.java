@@ -321,7 +321,7 @@ public final class Appender implements AutoCloseable {
             pending.expectedEndOffset = expectedEndOffset;
         }
         try {
-            if (pending.validation == RecordValidation.NONE) {
+            if (pending.validation.isOff()) {
                 ProducedHeader.normalize(bytes, 0, plane.clock().currentTimeMillis(), options.verifiesMaxTimestamp());
             }
         } catch (InvalidBatchException e) {

@@ -327,7 +327,7 @@ public final class PartitionWriter {
         /** An uncompressed or small batch is checked on the calling thread, which has just read it for its checksum. */
         private boolean passesAtOnce(
                 @Nullable SchemaIdCheck check, Partition partition, ByteBuffer batch, Write write) {
-            if (check == null && write.validation == RecordValidation.NONE) {
+            if (check == null && write.validation.isOff()) {
                 return true;
             }
             if (BatchHeader.codec(batch, 0) == BatchCodec.NONE) {

@@ -7,6 +7,8 @@ import io.varve.metadata.image.TopicImage;
 import io.varve.metadata.topic.TopicConfigCatalog;
 import io.varve.proto.v1.ErrorReason;
 import io.varve.record.BatchCheck;
+import io.varve.record.BatchCodec;
+import io.varve.record.BatchHeader;
 import io.varve.record.BatchTimes;
 import io.varve.record.CodecMissingException;
 import io.varve.record.InvalidBatchException;
@@ -16,37 +18,45 @@ import java.nio.ByteBuffer;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Applies a topic's {@code record.validation} to a batch, and normalizes its header with the result of the same pass. <i>Immutable.</i> */
-enum RecordValidation {
-    /** The methods do nothing, so the caller must normalize the header. */
-    NONE,
-    STRUCTURE,
-    STRUCTURE_AND_KEYS;
+/**
+ * Applies a topic's {@code record.validation} to a batch, and normalizes its header with the result of the same pass. <i>Immutable.</i>
+ *
+ * @param isOff whether the methods do nothing, so that the caller must normalize the header
+ * @param decompressedBytesMax the limit of one record in a compressed batch
+ */
+record RecordValidation(boolean isOff, boolean requiresKeys, int decompressedBytesMax) {
+    static final RecordValidation NONE = new RecordValidation(true, false, Integer.MAX_VALUE);
+    static final RecordValidation STRUCTURE = new RecordValidation(false, false, Integer.MAX_VALUE);
 
     /** The slowest codec expands this much in a few milliseconds. */
     private static final int QUICK_BYTES = 1 << 20;
 
     static RecordValidation of(TopicImage topic) {
-        return switch (TopicConfigCatalog.value(topic, TopicConfigCatalog.RECORD_VALIDATION)) {
-            case "none" -> NONE;
-            case "strict" -> TopicConfigCatalog.isCompacted(topic) ? STRUCTURE_AND_KEYS : STRUCTURE;
-            default -> STRUCTURE;
-        };
+        String level = TopicConfigCatalog.value(topic, TopicConfigCatalog.RECORD_VALIDATION);
+        return new RecordValidation(
+                level.equals("none"), level.equals("strict") && TopicConfigCatalog.isCompacted(topic), (int)
+                        TopicConfigCatalog.number(topic, TopicConfigCatalog.MAX_DECOMPRESSED_BYTES));
+    }
+
+    private RecordCheck.Rules rules(ByteBuffer batch, @Nullable String withoutConditions) {
+        boolean isCompressed = BatchHeader.codec(batch, 0) != BatchCodec.NONE;
+        return new RecordCheck.Rules(
+                requiresKeys, withoutConditions, isCompressed ? decompressedBytesMax : Integer.MAX_VALUE);
     }
 
     /** Checks a batch on an event loop. After false, {@link #check} must decide. */
     boolean passesQuickly(ByteBuffer batch, long nowMillis, boolean verifiesMax, @Nullable String withoutConditions) {
-        if (this == NONE) {
+        if (isOff) {
             return true;
         }
         try {
-            long newest =
-                    RecordCheck.check(batch, this == STRUCTURE_AND_KEYS, withoutConditions, QUICK_BYTES, QUICK_BYTES);
+            long newest = RecordCheck.check(batch, rules(batch, withoutConditions), QUICK_BYTES, QUICK_BYTES);
             ProducedHeader.normalize(batch, 0, nowMillis, verifiesMax, newest);
             return true;
         } catch (InvalidBatchException
                 | CodecMissingException
                 | RecordCheck.ConditionFound
+                | RecordCheck.RecordTooLarge
                 | OutOfMemoryError undecided) {
             return false;
         }
@@ -68,15 +78,15 @@ enum RecordValidation {
             boolean keepsRecords,
             int maxBatchBytes,
             String partition) {
-        if (this == NONE) {
+        if (isOff) {
             return batch;
         }
         int memoryBytes = Math.max(maxBatchBytes, BatchTimes.DECOMPRESSED_BYTES_MAX);
 
         try {
             ByteBuffer read = keepsRecords ? RecordCheck.uncompressed(batch, memoryBytes) : batch;
-            long newest = RecordCheck.check(
-                    read, this == STRUCTURE_AND_KEYS, withoutConditions, memoryBytes, BatchCheck.READABLE_BYTES);
+            long newest =
+                    RecordCheck.check(read, rules(batch, withoutConditions), memoryBytes, BatchCheck.READABLE_BYTES);
             ProducedHeader.normalize(batch, 0, nowMillis, verifiesMax, newest);
             if (keepsRecords) {
                 ProducedHeader.normalize(read, 0, nowMillis, verifiesMax, newest);
@@ -84,6 +94,11 @@ enum RecordValidation {
             return read;
         } catch (RecordCheck.ConditionFound e) {
             throw KeyCheck.notEnabled(Objects.requireNonNull(withoutConditions));
+        } catch (RecordCheck.RecordTooLarge e) {
+            throw new BrokerException(
+                    ErrorReason.ERROR_REASON_INVALID_RECORD,
+                    "partition " + partition + ": " + e.getMessage(),
+                    "send smaller records, or raise " + TopicConfigCatalog.MAX_DECOMPRESSED_BYTES + " of the topic");
         } catch (CodecMissingException e) {
             // The node has a health problem for this. Refusing would stop every producer that uses the codec.
             ProducedHeader.normalize(batch, 0, nowMillis, verifiesMax);

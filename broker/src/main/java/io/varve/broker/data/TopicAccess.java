@@ -85,7 +85,7 @@ public final class TopicAccess {
     /** Keys are read only from valid records, and a node's own encoder may have copied a condition that the topic would ignore. */
     RecordValidation validation(AppendOrigin origin) {
         if (origin.isEncodedByClient()) {
-            return validation == RecordValidation.NONE && keyCheck != null ? RecordValidation.STRUCTURE : validation;
+            return validation.isOff() && keyCheck != null ? RecordValidation.STRUCTURE : validation;
         }
         return origin.mayHaveConditions() ? RecordValidation.STRUCTURE : RecordValidation.NONE;
     }

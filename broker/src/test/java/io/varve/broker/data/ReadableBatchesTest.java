@@ -8,6 +8,7 @@ import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCheck;
 import io.varve.record.BatchCodec;
 import io.varve.record.ExpandingBatch;
+import io.varve.record.RecordCheck;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -31,6 +32,21 @@ class ReadableBatchesTest {
         assertThatThrownBy(() -> check(batch, MIB)).hasMessageContaining("the limit is 16 MiB");
         check(batch, 21 * MIB);
         check(batch(20, MIB), MIB);
+    }
+
+    @Test
+    void shouldApplyTheTopicsLimitOnlyToTheRecordsOfCompressedBatches() {
+        var validation = new RecordValidation(false, false, 512);
+        ByteBuffer large = batch(1, 4096);
+
+        assertThat(validation.passesQuickly(large, 1, false, null)).isFalse();
+        for (boolean keepsRecords : List.of(false, true)) {
+            assertThatThrownBy(() -> validation.check(large, 1, false, null, keepsRecords, MIB, "t-0"))
+                    .hasMessageContaining("once decompressed, but the limit is 512");
+        }
+        assertThat(validation.passesQuickly(batch(100, 64), 1, false, null)).isTrue();
+        assertThat(validation.passesQuickly(RecordCheck.uncompressed(large, MIB), 1, false, null))
+                .isTrue();
     }
 
     @Test

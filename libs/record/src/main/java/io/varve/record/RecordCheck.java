@@ -25,12 +25,30 @@ public final class RecordCheck {
         }
     }
 
+    /** A record exceeds {@link Rules#recordBytesMax}. */
+    public static final class RecordTooLarge extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        private RecordTooLarge(String message) {
+            super(message);
+        }
+    }
+
+    /**
+     * What a topic demands of each record, beyond the format.
+     *
+     * @param requiresKeys whether a record without a key is refused, as in a compacted topic
+     * @param withoutConditions the topic's name, if a {@link KeyCondition} that names it is refused
+     * @param recordBytesMax the largest uncompressed size
+     */
+    public record Rules(boolean requiresKeys, @Nullable String withoutConditions, int recordBytesMax) {}
+
     private record Blocks(BlockDecoder decoder, ByteSink sink, int recordBytesMax, long expandedBytesMax) {}
 
     private final ByteBuffer batch;
     private final int count;
     private final @Nullable Blocks blocks;
-    private final @Nullable String withoutConditions;
+    private final Rules rules;
 
     private ByteBuffer block;
     private int position;
@@ -41,8 +59,8 @@ public final class RecordCheck {
     private long recordEnd;
 
     /** @param blocks null if the batch is not compressed */
-    private RecordCheck(ByteBuffer batch, @Nullable Blocks blocks, @Nullable String withoutConditions) {
-        this.withoutConditions = withoutConditions;
+    private RecordCheck(ByteBuffer batch, @Nullable Blocks blocks, Rules rules) {
+        this.rules = rules;
         this.batch = batch;
         this.count = BatchHeader.recordCount(batch, 0);
         this.blocks = blocks;
@@ -65,30 +83,24 @@ public final class RecordCheck {
      * @throws CodecMissingException if this process cannot use the codec
      */
     public static long check(ByteBuffer batch, boolean requiresKeys, int memoryBytes, long expandedBytesMax) {
-        return check(batch, requiresKeys, null, memoryBytes, expandedBytesMax);
+        return check(batch, new Rules(requiresKeys, null, Integer.MAX_VALUE), memoryBytes, expandedBytesMax);
     }
 
-    /** As the other {@code check}, and also refuses a {@link KeyCondition} that names the topic {@code withoutConditions}. */
-    public static long check(
-            ByteBuffer batch,
-            boolean requiresKeys,
-            @Nullable String withoutConditions,
-            int memoryBytes,
-            long expandedBytesMax) {
+    /** As the other {@code check}, with all rules of a topic. */
+    public static long check(ByteBuffer batch, Rules rules, int memoryBytes, long expandedBytesMax) {
         BatchCodec codec = Objects.requireNonNull(BatchHeader.codec(batch, 0));
         try {
             if (codec == BatchCodec.NONE) {
-                return new RecordCheck(batch, null, withoutConditions).records(requiresKeys);
+                return new RecordCheck(batch, null, rules).records();
             }
             ByteSink sink = new ByteSink(OUTPUT.take(ByteSink.BLOCK_BYTES), memoryBytes);
             try (BlockDecoder decoder = open(codec, batch, memoryBytes)) {
-                return new RecordCheck(
-                                batch, new Blocks(decoder, sink, memoryBytes, expandedBytesMax), withoutConditions)
-                        .records(requiresKeys);
+                return new RecordCheck(batch, new Blocks(decoder, sink, memoryBytes, expandedBytesMax), rules)
+                        .records();
             } finally {
                 OUTPUT.recycle(sink.array());
             }
-        } catch (ConditionFound e) {
+        } catch (ConditionFound | RecordTooLarge e) {
             throw e;
         } catch (IOException | RuntimeException | LinkageError | SnappyError e) {
             throw Compression.failure(codec, e);
@@ -119,11 +131,11 @@ public final class RecordCheck {
         return Compression.open(codec, batch.slice(BatchHeader.SIZE_BYTES, length), memoryBytes, true);
     }
 
-    private long records(boolean requiresKeys) throws IOException {
+    private long records() throws IOException {
         long baseTimestamp = BatchHeader.baseTimestamp(batch, 0);
         long newest = BatchTimes.NO_TIMESTAMP;
         for (index = 0; index < count; index++) {
-            newest = Math.max(newest, baseTimestamp + nextRecord(requiresKeys));
+            newest = Math.max(newest, baseTimestamp + nextRecord());
         }
         if (position < blockEnd || nextBlock()) {
             throw new InvalidBatchException(
@@ -134,8 +146,12 @@ public final class RecordCheck {
     }
 
     /** Returns the record's timestamp delta. */
-    private long nextRecord(boolean requiresKeys) throws IOException {
+    private long nextRecord() throws IOException {
         recordBytes = varint();
+        int limit = rules.recordBytesMax();
+        if (recordBytes > limit) {
+            throw new RecordTooLarge(tooLarge(limit));
+        }
         recordEnd = bytesBeforeBlock + position + recordBytes;
         skip("its attributes", 1, 1);
         long timestampDelta = Varints.unzigzag(unsigned(Varints.LONG_BYTES_MAX));
@@ -144,7 +160,7 @@ public final class RecordCheck {
             throw bad("has the offset delta " + offsetDelta + " instead of " + index);
         }
         int keyLength = varint();
-        if (requiresKeys && keyLength == NULL_LENGTH) {
+        if (rules.requiresKeys() && keyLength == NULL_LENGTH) {
             throw bad("has no key, which the compacted topic requires");
         }
         skip("its key", keyLength, NULL_LENGTH);
@@ -164,7 +180,7 @@ public final class RecordCheck {
 
     private void header() throws IOException {
         int nameLength = varint();
-        String topic = withoutConditions;
+        String topic = rules.withoutConditions();
         if (topic == null || nameLength != KeyCondition.HEADER.length()) {
             skip("a header's key", nameLength, 0);
             skip("a header's value", varint(), NULL_LENGTH);
@@ -237,11 +253,13 @@ public final class RecordCheck {
         // A record that is too large spans blocks, so the others need no check.
         int limit = Objects.requireNonNull(blocks).recordBytesMax();
         if (recordBytes > limit - Varints.INT_BYTES_MAX) {
-            throw new InvalidBatchException(
-                    BatchCheck.Kind.TOO_LARGE,
-                    "record " + (index + 1) + " of " + count + " has " + Sizes.of(recordBytes, limit)
-                            + " once decompressed, but the limit is " + Sizes.of(limit, recordBytes));
+            throw new InvalidBatchException(BatchCheck.Kind.TOO_LARGE, tooLarge(limit));
         }
+    }
+
+    private String tooLarge(int limit) {
+        return "record " + (index + 1) + " of " + count + " has " + Sizes.of(recordBytes, limit)
+                + " once decompressed, but the limit is " + Sizes.of(limit, recordBytes);
     }
 
     /** Moves to the next block that is not empty, or returns false at the end of the input. */

@@ -89,6 +89,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on, a topic can have conditions on single keys (T31). */
     public static final int KEY_CONDITIONS = 15;
 
+    /** From this level on, a topic can limit the decompressed size of a record. */
+    public static final int DECOMPRESSED_LIMIT = 15;
+
     /** From this level on, there are Streams groups, and consumer groups have configs. */
     public static final int STREAMS_GROUPS = 15;
 

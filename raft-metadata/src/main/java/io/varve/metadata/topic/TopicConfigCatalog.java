@@ -34,6 +34,7 @@ public final class TopicConfigCatalog {
     public static final String INDEX_INTERVAL_BYTES = "index.interval.bytes";
     public static final String KEY_CONDITIONS = "key.conditions";
     public static final String MAX_COMPACTION_LAG_MS = "max.compaction.lag.ms";
+    public static final String MAX_DECOMPRESSED_BYTES = "max.decompressed.message.bytes";
     public static final String MAX_MESSAGE_BYTES = "max.message.bytes";
     public static final String MESSAGE_TIMESTAMP_AFTER_MAX_MS = "message.timestamp.after.max.ms";
     public static final String MESSAGE_TIMESTAMP_BEFORE_MAX_MS = "message.timestamp.before.max.ms";
@@ -146,6 +147,17 @@ public final class TopicConfigCatalog {
                         "Whether a writer can store a record only if its key has not changed. Every record must then have a key and be in"
                                 + " the partition of its murmur2 hash, and the topic cannot gain partitions. A new topic with this config has"
                                 + " no retention limit, unless its request sets one. Kafka has no such config."));
+        add(
+                levels,
+                FeatureRange.DECOMPRESSED_LIMIT,
+                number(
+                        MAX_DECOMPRESSED_BYTES,
+                        1,
+                        Integer.MAX_VALUE,
+                        Integer.MAX_VALUE - 8,
+                        "The maximum size of one record in a producer's compressed batch, once it is decompressed. A batch with a"
+                                + " larger record is refused with INVALID_RECORD, unless record.validation is 'none'. The node's own"
+                                + " limits also apply. Unlike in Kafka, stored records are not affected."));
         return Collections.unmodifiableNavigableMap(levels);
     }
 
@@ -419,6 +431,7 @@ public final class TopicConfigCatalog {
             case INDEX_INTERVAL_BYTES -> "with the next segment";
             case COMPRESSION_TYPE,
                     KEY_CONDITIONS,
+                    MAX_DECOMPRESSED_BYTES,
                     MAX_MESSAGE_BYTES,
                     MESSAGE_TIMESTAMP_AFTER_MAX_MS,
                     MESSAGE_TIMESTAMP_BEFORE_MAX_MS,

@@ -253,7 +253,7 @@ class TopicConfigReferenceTest {
                             ? count(number / DAY_MILLIS, "day")
                             : count(number / HOUR_MILLIS, "hour"));
         }
-        if (isSize && number >= 1 << 20) {
+        if (isSize && number > 0 && number % (1 << 20) == 0) {
             return value + (number >= 1 << 30 ? " (" + (number >> 30) + " GiB)" : " (" + (number >> 20) + " MiB)");
         }
         return value;
