@@ -25,6 +25,14 @@ public final class KafkaConfigs {
     private static final String FLUSH_MS = "flush.ms";
     private static final String FIXED_LEVEL = "the leader recompresses at the codec's default level";
     private static final String NO_TIERS = "tiered storage needs feature level 11";
+    private static final String NO_LAG =
+            "uploads follow the node setting remote.upload.interval.ms. It needs feature level 15";
+
+    /** The configs that Kafka 4.4 has added, which need feature level 15. */
+    static final List<TopicConfigKey> COPY_LAGS = List.of(
+            number("remote.copy.lag.bytes", -1, Long.MAX_VALUE, -1, NO_LAG),
+            number("remote.copy.lag.ms", -1, Long.MAX_VALUE, 0, NO_LAG));
+
     private static final SortedMap<String, TopicConfigKey> KEYS = keys();
 
     private KafkaConfigs() {}
@@ -61,6 +69,7 @@ public final class KafkaConfigs {
                                 "an index grows with its segment"),
                         number("segment.jitter.ms", 0, Long.MAX_VALUE, 0, "segments roll at segment.ms"))
                 .forEach(key -> keys.put(key.name(), key));
+        COPY_LAGS.forEach(key -> keys.put(key.name(), key));
         return Collections.unmodifiableSortedMap(keys);
     }
 

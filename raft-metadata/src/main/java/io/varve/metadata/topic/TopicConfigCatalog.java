@@ -85,6 +85,7 @@ public final class TopicConfigCatalog {
     private static SortedMap<String, TopicConfigKey> withWhatKafkaAccepts() {
         var keys = new TreeMap<>(KEYS);
         keys.putAll(KafkaConfigs.all());
+        keys.values().removeAll(KafkaConfigs.COPY_LAGS);
         Map.of(
                         CLEANUP_POLICY,
                         new WordList(List.of("compact", "delete")),
@@ -158,6 +159,7 @@ public final class TopicConfigCatalog {
                         "The maximum size of one record in a producer's compressed batch, once it is decompressed. A batch with a"
                                 + " larger record is refused with INVALID_RECORD, unless record.validation is 'none'. The node's own"
                                 + " limits also apply. Unlike in Kafka, stored records are not affected."));
+        add(levels, FeatureRange.DECOMPRESSED_LIMIT, KafkaConfigs.COPY_LAGS.toArray(TopicConfigKey[]::new));
         return Collections.unmodifiableNavigableMap(levels);
     }
 

@@ -145,7 +145,9 @@ class TopicConfigReferenceTest {
                         level == FeatureRange.QUEUES
                                 ? QUEUE_INTRODUCTION
                                 : "\n## Configs from feature level " + level + "\n");
-                addedAt(level).forEach(key -> page.append(section(key)));
+                addedAt(level).stream()
+                        .filter(key -> !KafkaConfigs.all().containsValue(key))
+                        .forEach(key -> page.append(section(key)));
             }
         }
         page.append(KAFKA_INTRODUCTION);

@@ -100,7 +100,9 @@ final class GroupConfigRequests {
     }
 
     private static ConfigType type(TopicConfigKey key) {
-        return key.kind() instanceof WholeNumber ? ConfigType.INT : TopicConfigValues.type(key);
+        return key.kind() instanceof WholeNumber number && number.max() <= Integer.MAX_VALUE
+                ? ConfigType.INT
+                : TopicConfigValues.type(key);
     }
 
     static Change replace(List<AlterConfigsRequestData.AlterableConfig> configs) {

@@ -36,6 +36,7 @@ final class TopicConfigValues {
             TopicConfig.COMPRESSION_LZ4_LEVEL_CONFIG,
             TopicConfig.COMPRESSION_ZSTD_LEVEL_CONFIG,
             TopicConfig.INDEX_INTERVAL_BYTES_CONFIG,
+            TopicConfig.MAX_DECOMPRESSED_MESSAGE_BYTES_CONFIG,
             TopicConfig.MAX_MESSAGE_BYTES_CONFIG,
             TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG,
             TopicConfig.SEGMENT_BYTES_CONFIG,
