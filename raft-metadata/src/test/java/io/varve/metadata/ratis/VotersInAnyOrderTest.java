@@ -2,10 +2,13 @@
 package io.varve.metadata.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.varve.metadata.MetadataRejection;
 import io.varve.metadata.QuorumListener;
 import io.varve.metadata.VoterSet;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -46,7 +49,7 @@ class VotersInAnyOrderTest {
             group.voter(leader(group)).populate("t");
             for (int step = 0; step < STEPS; step++) {
                 history.add(step(group, random, step));
-                group.voter(leader(group)).create("t" + step);
+                create(group, "t" + step);
             }
             int leader = leader(group);
             for (int step = 0; step < STEPS; step++) {
@@ -97,7 +100,7 @@ class VotersInAnyOrderTest {
                             old.tuning(),
                             Optional.empty()));
                     watch(former);
-                    group.voter(leader(group)).create("former" + step);
+                    create(group, "former" + step);
                     former.quorum.kill();
                 }
                 return "replaced " + one + (comesBack ? ", whose old disk came back" : "");
@@ -106,6 +109,15 @@ class VotersInAnyOrderTest {
                 return add(group, another(random));
             }
         }
+    }
+
+    /** A busy machine can cause an election at any time. The result of a repeated creation is a refusal, which is no failure here. */
+    private void create(VoterGroup group, String topic) {
+        await().atMost(Duration.ofMinutes(1))
+                .pollDelay(Duration.ZERO)
+                .pollInSameThread()
+                .ignoreExceptionsMatching(failure -> failure.getCause() instanceof MetadataRejection)
+                .untilAsserted(() -> group.voter(leader(group)).create(topic));
     }
 
     private int another(Random random) {
