@@ -66,8 +66,15 @@ class FetchSessionConsumerTest extends DataListenerFixture {
             each.fill(0, 2, 10);
         }
         String servers = "127.0.0.1:" + listener.listener.port();
-        Map<String, Object> config =
-                Map.of("bootstrap.servers", servers, "auto.offset.reset", "earliest", "fetch.max.wait.ms", 20);
+        Map<String, Object> config = Map.of(
+                "bootstrap.servers",
+                servers,
+                "auto.offset.reset",
+                "earliest",
+                "fetch.max.wait.ms",
+                20,
+                "metadata.cluster.check.enable", // The second listener plays node 2, but has the id 1.
+                false);
         consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
         consumer.assign(List.of(new TopicPartition(NAME, 0), new TopicPartition(NAME, 1)));
         expect("0@0", "0@1");
