@@ -133,27 +133,31 @@ function deadLetter(record) {
   };
 }
 
-/** Reads the newest page of the dead-letter topic, again whenever the number of waiting ones changes, and shows those. */
+/** Reads the newest page of the dead-letter topic, again whenever the waiting ones change, and shows those. */
 class DeadLetters extends Component {
   componentDidMount() {
     this.read();
   }
 
   componentDidUpdate(previous) {
-    if (previous.waiting?.count !== this.props.waiting?.count) this.read();
+    // A redrive and a new dead letter between two updates leave the count as it was, but move a position.
+    if (JSON.stringify(previous.waiting) !== JSON.stringify(this.props.waiting)) this.read();
   }
 
   async read() {
+    const mine = Symbol();
+    this.latest = mine;
     try {
       const search = await Search.open({ topic: this.props.topic });
       const letters = (await search.page(() => {})).map(deadLetter).filter((one) => one.queue === this.props.queue);
+      if (this.latest !== mine) return;
       this.setState({ letters, hasMore: search.hasMore, error: search.setback ?? search.errors[0] });
       const records = letters.map((one) => one.record);
       while (await decodeSome(records, ["value"])) this.forceUpdate();
     } catch (error) {
       // The default topic does not exist before the first record has died.
       const isDue = error.reason === "ERROR_REASON_UNKNOWN_TOPIC_OR_PARTITION" && this.props.topic.startsWith("dlq.");
-      this.setState(isDue ? { letters: [], error: null } : { error });
+      if (this.latest === mine) this.setState(isDue ? { letters: [], error: null } : { error });
     }
   }
 
