@@ -40,7 +40,7 @@ public record Version(String subject, int number, int id, Schema schema, boolean
         for (String json : List.of(schema.getMetadataJson(), schema.getRuleSetJson())) {
             hasher.putString(json.isEmpty() ? "" : "\1" + json, StandardCharsets.UTF_8);
         }
-        // The hash of all other schemas omits the type, as Confluent's does.
+        // Without this byte, the two would share a GUID.
         if (schema.getType() == SchemaType.SCHEMA_TYPE_JSON
                 && LIKE_AVRO.matcher(schema.getText()).lookingAt()) {
             hasher.putByte((byte) 2);
