@@ -74,14 +74,14 @@
     <progressbar.version>0.10.2</progressbar.version>
     <!-- The path of its file has it, too: ConsoleFiles. -->
     <preact.version>10.28.0</preact.version>
-    <nimbus.version>10.11.2</nimbus.version>
+    <nimbus.version>11.0</nimbus.version>
     <aws.version>2.61.10</aws.version>
     <avro.version>1.12.2</avro.version>
     <!-- Version 3 needs Jackson 3. -->
     <networknt.version>2.0.8</networknt.version>
     <rhino.version>1.9.3</rhino.version>
     <jctools.version>4.0.7</jctools.version>
-    <pcollections.version>5.0.0</pcollections.version>
+    <pcollections.version>6.0.0</pcollections.version>
     <zstd.version>1.6.0-3</zstd.version>
     <lz4.version>1.17.1</lz4.version>
     <snappy.version>1.1.10.13</snappy.version>

@@ -172,7 +172,7 @@
       <!-- The starter's API names it. -->
       <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
-      <version>3.1.9</version>
+      <version>3.3.1</version>
       <scope>test</scope>
     </dependency>
     <dependency>
