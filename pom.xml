@@ -4,7 +4,7 @@
 
   <groupId>io.varve</groupId>
   <artifactId>varve</artifactId>
-  <version>0.7.0-SNAPSHOT</version>
+  <version>0.7.0</version>
   <packaging>pom</packaging>
   <name>Varve</name>
   <description>A replicated distributed commit log.</description>

@@ -15,7 +15,7 @@
 
   <properties>
     <java.version>25</java.version>
-    <varve.version>0.7.0-SNAPSHOT</varve.version>
+    <varve.version>0.7.0</varve.version>
   </properties>
 
   <dependencies>
