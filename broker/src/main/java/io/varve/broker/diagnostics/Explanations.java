@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.diagnostics;
 
+import static io.varve.broker.diagnostics.QueueExplanations.count;
+
 import io.varve.broker.admin.AdminErrors;
 import io.varve.broker.admin.ClusterSnapshot;
 import io.varve.broker.admin.NodeListings;
@@ -63,7 +65,7 @@ final class Explanations {
     ExplainResponse ofCluster(DescribeClusterResponse health) {
         TopicCounts counts = TopicCounts.of(image);
         String summary = health.getAliveNodesCount() + " of " + image.brokers().size() + " nodes are alive; "
-                + counts.partitions() + " partitions" + counts.internalSuffix() + ", "
+                + count(counts.partitions(), "partition") + counts.internalSuffix() + ", "
                 + (health.getHealthy()
                         ? "all with a leader and all replicas in sync"
                         : "with the problems listed below");
@@ -87,12 +89,12 @@ final class Explanations {
             replicasBehind(id).ifPresent(problems::add);
         }
         return response(
-                "node %d %s; %sit hosts %d partitions%s, is in sync for %d of these %d, and leads %d"
+                "node %d %s; %sit hosts %s%s, is in sync for %d of these %d, and leads %d"
                         .formatted(
                                 id,
                                 state,
                                 cluster.isStale() ? "according to stale metadata " : "",
-                                held.partitions(),
+                                count(held.partitions(), "partition"),
                                 held.internalSuffix(),
                                 inSync,
                                 held.partitions() + held.internalPartitions(),
@@ -218,7 +220,7 @@ final class Explanations {
                     + "; its replicas are on nodes " + WaitReasons.nodes(p.replicas()) + ", and its ISR is "
                     + (p.isr().isEmpty() ? "empty" : WaitReasons.nodes(p.isr()));
         }
-        return stale + name + " has " + all.size() + " partitions, "
+        return stale + name + " has " + count(all.size(), "partition") + ", "
                 + (troubled == 0
                         ? "all with a leader and all replicas in sync"
                         : troubled + " of them with problems"
@@ -271,7 +273,7 @@ final class Explanations {
         HealthReason reason = refuses ? HealthReason.NOT_ENOUGH_REPLICAS : HealthReason.UNDER_REPLICATED;
         return reason.finding(
                 "partition=" + label,
-                label + " has " + inSync + " replicas in sync"
+                label + " has " + count(inSync, "replica") + " in sync"
                         + (refuses
                                 ? ", and needs " + p.effectiveMinIsr() + " for writes with acks=all, which are blocked"
                                 : " and should have " + (inSync + missing.size()))
@@ -376,7 +378,7 @@ final class Explanations {
 
     /** Only a measured rate that shrinks the lag counts as progress. */
     private static Lag streaming(String name, ReplicaState state, String check) {
-        String behind = name + " is " + state.getLagRecords() + " records behind";
+        String behind = name + " is " + count(state.getLagRecords(), "record") + " behind";
         if (state.getFallsBehind() && state.getBytesPerSecond() > 0) {
             return new Lag(
                     behind + ", and producers write faster than it replicates",

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.varve.broker.diagnostics;
 
+import static io.varve.broker.diagnostics.QueueExplanations.count;
+
 import io.varve.broker.error.BrokerException;
 import io.varve.broker.group.OffsetRisk;
 import io.varve.group.EvictionText;
@@ -47,8 +49,13 @@ final class GroupExplanations {
                 .addAll(problems(name, group, lag, oldestMs))
                 .addAll(OffsetNotices.of(OffsetRisk.find(group, image), image))
                 .addAll(notices(name, group))
-                .explain("%s is %s: %d members, %d partitions, a lag of %d records"
-                        .formatted(name, state, group.getMembersCount(), group.getOffsetsCount(), lag));
+                .explain("%s is %s: %s, %s, a lag of %s"
+                        .formatted(
+                                name,
+                                state,
+                                count(group.getMembersCount(), "member"),
+                                count(group.getOffsetsCount(), "partition"),
+                                count(lag, "record")));
     }
 
     /** @param group has the error that its coordinator could not be asked */
@@ -71,7 +78,7 @@ final class GroupExplanations {
                     problem(
                             group,
                             HealthReason.GROUP_WITHOUT_MEMBERS,
-                            name + " has no members and a lag of " + lag + " records"
+                            name + " has no members and a lag of " + count(lag, "record")
                                     + QueueExplanations.oldest(oldestMs),
                             UNKNOWN,
                             wasTooSlow(group.getLastEviction())
@@ -130,7 +137,8 @@ final class GroupExplanations {
                     group,
                     HealthReason.MEMBERS_WITHOUT_PARTITIONS,
                     idle + " of " + group.getMembersCount() + " members of " + name
-                            + " have no partition assigned: there are only " + group.getOffsetsCount() + " partitions",
+                            + " have no partition assigned: it reads only "
+                            + count(group.getOffsetsCount(), "partition"),
                     UNKNOWN,
                     "add partitions: `varve topic alter TOPIC --partitions N`"));
         }

@@ -37,6 +37,14 @@ class GroupExplanationsTest {
     }
 
     @Test
+    void shouldCountOnePartitionAndOneRecordInTheSingular() {
+        var group = group(GroupState.GROUP_STATE_EMPTY)
+                .setOffsets(0, GroupOffset.newBuilder().setTopic("orders").setLag(1));
+
+        assertThat(explain(group.build()).getSummary()).endsWith("0 members, 1 partition, a lag of 1 record");
+    }
+
+    @Test
     void shouldSayThatRecordsWaitForAGroupWithoutMembers() {
         ExplainResponse answer = explain(group(GroupState.GROUP_STATE_EMPTY).build());
 
