@@ -17,7 +17,7 @@ import io.varve.client.errors.SerializationException;
 import io.varve.client.errors.UnknownTopicOrPartitionException;
 import io.varve.client.errors.WakeupException;
 import io.varve.client.fake.FakeLog;
-import io.varve.client.internal.messages.StorageErrors;
+import io.varve.client.internal.messages.Warnings;
 import io.varve.record.BatchBuilder;
 import io.varve.record.BatchCodec;
 import java.nio.ByteBuffer;
@@ -83,8 +83,8 @@ class ConsumerTest extends NodeFixture {
             consumer.assign(List.of(T0));
 
             assertThat(consumer.poll(LONG)).hasSize(1);
-            assertThat(((StorageErrors) consumer).takeStorageError()).hasValue("an object is missing");
-            assertThat(((StorageErrors) consumer).takeStorageError()).isEmpty();
+            assertThat(((Warnings) consumer).takeWarnings()).containsExactly("an object is missing; retrying");
+            assertThat(((Warnings) consumer).takeWarnings()).isEmpty();
         }
     }
 
@@ -256,6 +256,7 @@ class ConsumerTest extends NodeFixture {
             c.assign(List.of(T0));
             c.seek(T0, 10);
             assertThat(read(c, 50)).isEqualTo(values(50, 100));
+            assertThat(((Warnings) c).takeWarnings()).singleElement().asString().contains("offset 10 is out of range");
         }
         try (Consumer<String, String> c =
                 consumer().onOutOfRange(OutOfRange.FAIL).build()) {

@@ -127,7 +127,7 @@ final class GroupReading {
         try {
             while (!interrupted.get() && printed < request.limit()) {
                 ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
-                Reading.noteStorageError(console, consumer);
+                Reading.noteWarnings(console, consumer);
                 if (!records.isEmpty()) {
                     Map<TopicPartition, OffsetAndMetadata> done = print(records);
                     commit(() -> consumer.commit(done));

@@ -19,7 +19,7 @@ import io.varve.client.VarveClient;
 import io.varve.client.errors.CorruptRecordException;
 import io.varve.client.errors.WakeupException;
 import io.varve.client.internal.messages.AbortMarkers;
-import io.varve.client.internal.messages.StorageErrors;
+import io.varve.client.internal.messages.Warnings;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -121,7 +121,7 @@ final class Reading {
             while (!interrupted.get() && printed < limit && !open.isEmpty()) {
                 long before = positions(consumer);
                 ConsumerRecords<byte[], byte[]> records = poll(consumer);
-                noteStorageError(console, consumer);
+                noteWarnings(console, consumer);
                 if (records.isEmpty() && positions(consumer) == before) {
                     checkTimeout(consumer, indicator);
                 } else {
@@ -156,9 +156,9 @@ final class Reading {
         }
     }
 
-    static void noteStorageError(Console console, Consumer<byte[], byte[]> consumer) {
-        if (consumer instanceof StorageErrors errors) {
-            errors.takeStorageError().ifPresent(message -> console.note(Table.printable(message) + "; retrying"));
+    static void noteWarnings(Console console, Consumer<byte[], byte[]> consumer) {
+        if (consumer instanceof Warnings warnings) {
+            warnings.takeWarnings().forEach(message -> console.note(Table.printable(message)));
         }
     }
 

@@ -15,7 +15,7 @@ import io.varve.client.PartitionDescription;
 import io.varve.client.Start;
 import io.varve.client.TopicDescription;
 import io.varve.client.TopicPartition;
-import io.varve.client.internal.messages.StorageErrors;
+import io.varve.client.internal.messages.Warnings;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.lang.reflect.InvocationHandler;
@@ -58,9 +58,9 @@ class StoreOutageTest {
     void shouldEscapeTheErrorTextOfTheStore() {
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         var consumer = (Consumer<byte[], byte[]>)
-                fake((proxy, method, arguments) -> Optional.of("a\n\u001b[2J"), Consumer.class, StorageErrors.class);
+                fake((proxy, method, arguments) -> List.of("a\n\u001b[2J; retrying"), Consumer.class, Warnings.class);
 
-        Reading.noteStorageError(
+        Reading.noteWarnings(
                 Consoles.writingTo(new ByteArrayOutputStream(), new PrintStream(err, true, StandardCharsets.UTF_8)),
                 consumer);
 

@@ -89,7 +89,10 @@ class GroupAdviceIT extends OneNode {
         operator.awaitProblem("GROUP_RECORDS_DELETED");
         assertThat(operator.attempt("consume orders -g billing", "").err())
                 .contains("1 record of orders:0 was deleted");
-        assertThat(operator.run("consume orders -g billing --skip-deleted")).isEmpty();
+        Ended skipped = operator.attempt("consume orders -g billing --skip-deleted", "");
+        assertThat(skipped.exitCode()).isZero();
+        assertThat(skipped.out()).isEmpty();
+        assertThat(skipped.err()).contains("note: partition orders-0: offset 4 is out of range");
         assertThat(operator.run("consume orders -g billing")).isEmpty();
     }
 

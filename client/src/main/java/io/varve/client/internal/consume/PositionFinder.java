@@ -41,6 +41,7 @@ final class PositionFinder implements ReaderPort {
     private final @Nullable StoredOffsets stored;
     private final Consumer<Runnable> inbox;
     private final Consumer<TopicPartition> onJump;
+    private final Consumer<String> onLoss;
     private @Nullable Function<Commit, CompletableFuture<Void>> committer;
 
     PositionFinder(
@@ -49,12 +50,14 @@ final class PositionFinder implements ReaderPort {
             OffsetLookup lookup,
             TopicListener listener,
             Consumer<Runnable> inbox,
-            Consumer<TopicPartition> onJump) {
+            Consumer<TopicPartition> onJump,
+            Consumer<String> onLoss) {
         this.context = context;
         this.lookup = lookup;
         this.listener = listener;
         this.inbox = inbox;
         this.onJump = onJump;
+        this.onLoss = onLoss;
         MembershipSettings group = settings.group();
         this.stored = group == null ? null : new StoredOffsets(context, group.id(), settings.readsCommitted());
     }
@@ -170,6 +173,6 @@ final class PositionFinder implements ReaderPort {
 
     @Override
     public void reportLoss(TopicPartition partition, String message) {
-        log.warn("{}", message);
+        onLoss.accept(message);
     }
 }

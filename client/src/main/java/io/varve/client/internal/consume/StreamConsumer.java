@@ -27,7 +27,7 @@ import io.varve.client.internal.InternalErrors;
 import io.varve.client.internal.MembershipSettings;
 import io.varve.client.internal.OffsetLookup;
 import io.varve.client.internal.messages.AbortMarkers;
-import io.varve.client.internal.messages.StorageErrors;
+import io.varve.client.internal.messages.Warnings;
 import io.varve.client.internal.position.PartitionPosition;
 import io.varve.client.internal.position.Position;
 import io.varve.client.internal.position.ReaderCore;
@@ -53,7 +53,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** {@link Consumer} over Subscribe streams. */
-public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers, StorageErrors {
+public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers, Warnings {
     private final ClientContext context;
     private final ConsumerSettings settings;
     private final OffsetLookup lookup;
@@ -423,8 +423,8 @@ public final class StreamConsumer<K, V> implements Consumer<K, V>, AbortMarkers,
     }
 
     @Override
-    public Optional<String> takeStorageError() {
-        return subscriptions.takeStorageError();
+    public List<String> takeWarnings() {
+        return subscriptions.takeWarnings();
     }
 
     @Override

@@ -31,10 +31,11 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -51,6 +52,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener {
     private static final Logger log = LoggerFactory.getLogger(Subscriptions.class);
+    private static final int WARNINGS_MAX = 100;
 
     /** How long a leader may refuse a position's epoch before it counts as foreign: about twice the default lease. */
     private static final long EPOCH_WAIT_NANOS = 5_000_000_000L;
@@ -69,7 +71,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
     private final Set<String> changedTopics = ConcurrentHashMap.newKeySet(); // Any thread adds to it.
     private boolean hasDiscarded;
     private int lastSubscription;
-    private Optional<String> newStorageError = Optional.empty();
+    private final SequencedSet<String> warnings = new LinkedHashSet<>();
 
     Subscriptions(ClientContext context, ConsumerSettings settings, OffsetLookup lookup, ConsumerCounts counts) {
         this.context = context;
@@ -80,7 +82,8 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
                 lookup,
                 this,
                 inbox::add,
-                partition -> cursor(partition).reset());
+                partition -> cursor(partition).reset(),
+                this::warn);
         MembershipSettings group = settings.group();
         this.core = new ReaderCore(
                 new ReaderCore.Settings(group == null ? "" : group.id(), settings.start(), settings.outOfRange()),
@@ -307,9 +310,16 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
         }
     }
 
-    Optional<String> takeStorageError() {
-        Optional<String> taken = newStorageError;
-        newStorageError = Optional.empty();
+    private void warn(String message) {
+        log.warn("{}", message);
+        if (warnings.add(message) && warnings.size() > WARNINGS_MAX) {
+            warnings.removeFirst();
+        }
+    }
+
+    List<String> takeWarnings() {
+        List<String> taken = List.copyOf(warnings);
+        warnings.clear();
         return taken;
     }
 
@@ -329,8 +339,7 @@ final class Subscriptions implements SubscribeCall.Events, Cluster.TopicListener
         } else if (error.retriable()) {
             if (error.reason().equals("KAFKA_STORAGE_ERROR") && !error.message().equals(cursor.storageError)) {
                 cursor.storageError = error.message(); // A missing remote object lasts until an operator acts (O9).
-                newStorageError = Optional.of(error.message());
-                log.warn("{}; the consumer keeps retrying", error.message());
+                warn(error.message() + "; retrying");
             }
             if (error.reason().equals("UNKNOWN_LEADER_EPOCH")) {
                 epochRefused(cursor, node, now);
