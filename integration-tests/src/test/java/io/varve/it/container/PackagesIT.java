@@ -91,7 +91,7 @@ class PackagesIT {
 
         assertThat(archive)
                 .contains("README.md", "Dockerfile", ".dockerignore", ".env", "compose-features")
-                .contains("deploy/prometheus/prometheus-secure.yaml", "deploy/grafana/boards/varve.json")
+                .contains("deploy/prometheus/prometheus-secure.yaml")
                 .containsAll(sources("docker-compose*.yml"))
                 .noneMatch(file -> file.startsWith("secrets/"));
         assertThat(archive)
@@ -105,7 +105,9 @@ class PackagesIT {
                     .filteredOn(file -> file.startsWith("proto/"))
                     .isNotEmpty()
                     .containsExactlyInAnyOrderElementsOf(protocol);
-            assertThat(files).containsAll(sources("docs"));
+            assertThat(files)
+                    .containsAll(sources("docs"))
+                    .contains("deploy/prometheus/alarms.yaml", "deploy/grafana/boards/varve.json");
         }
     }
 
