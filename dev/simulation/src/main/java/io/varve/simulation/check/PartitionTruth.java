@@ -62,6 +62,9 @@ final class PartitionTruth {
     /** The end of the restored backup. The leader has loaded the records from {@link #restoredEnd} up to here again (O29). */
     long backupEnd;
 
+    /** By base offset, whether the backup commits the batches below {@link #restoredEnd} whose markers are loaded later. */
+    Map<Long, Boolean> restoredCommits = Map.of();
+
     /** Whether its replicas really compact it, which only those of an observed log do. */
     boolean isCompacted;
 

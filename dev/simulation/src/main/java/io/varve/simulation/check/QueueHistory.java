@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The committed state of one queue in one partition, and what was observed about its records. */
@@ -94,17 +95,21 @@ final class QueueHistory {
     @Nullable
     State state;
 
+    private final ToLongFunction<LogId> backupEnds;
     private final Map<Long, QueuePage> pages = new TreeMap<>();
     private final Map<RecordId, Decisions> decisions = new HashMap<>();
 
-    QueueHistory(QueuePartition partition, QueueSettings settings) {
+    QueueHistory(QueuePartition partition, QueueSettings settings, ToLongFunction<LogId> backupEnds) {
+        this.backupEnds = backupEnds;
         this.partition = partition;
         this.log = new LogId(partition.topicId(), partition.partition());
         this.settings = settings;
     }
 
+    /** A restored record is the same in the store and in its loaded copy, although their batches differ (O29). */
     Decisions decisions(long offset, long batchId) {
-        return decisions.computeIfAbsent(new RecordId(offset, batchId), absent -> new Decisions());
+        var id = new RecordId(offset, offset < backupEnds.applyAsLong(log) ? 0 : batchId);
+        return decisions.computeIfAbsent(id, absent -> new Decisions());
     }
 
     /** Whether a worker has rejected the record, or it was acquired often enough to have reached the limit. */

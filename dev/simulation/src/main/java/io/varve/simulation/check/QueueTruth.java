@@ -84,7 +84,10 @@ final class QueueTruth {
     QueueHistory history(QueuePartition partition) {
         return histories.computeIfAbsent(
                 partition,
-                absent -> new QueueHistory(partition, Objects.requireNonNull(settings.get(partition.queue()))));
+                absent -> new QueueHistory(
+                        partition,
+                        Objects.requireNonNull(settings.get(partition.queue())),
+                        id -> evidence.partition(id).backupEnd));
     }
 
     Collection<QueueHistory> histories() {
@@ -167,13 +170,15 @@ final class QueueTruth {
             return write == null ? TransactionTruth.Outcome.COMMITTED : write.outcome;
         }
         BatchSeen marker = markerOf(id, batch);
-        if (marker == null) {
+        // O29: a queue can read the store while the marker is still being loaded.
+        Boolean commits = evidence.partition(id).restoredCommits.get(batch.baseOffset());
+        if (marker != null) {
+            commits = Objects.requireNonNull(TransactionMarker.decode(bytesOf(marker), 0))
+                    .commit();
+        } else if (commits == null) {
             return TransactionTruth.Outcome.UNDECIDED;
         }
-        return Objects.requireNonNull(TransactionMarker.decode(bytesOf(marker), 0))
-                        .commit()
-                ? TransactionTruth.Outcome.COMMITTED
-                : TransactionTruth.Outcome.ABORTED;
+        return commits ? TransactionTruth.Outcome.COMMITTED : TransactionTruth.Outcome.ABORTED;
     }
 
     /** The transactions of mirroring and tiering have no coordinator, so only their markers tell their outcomes. */

@@ -56,7 +56,9 @@ final class RetentionWaits extends QueueInvariant {
         UserLogs.Tiers tiers = evidence.userLogs.tiers();
         long from = Math.max(
                 protectedFrom.get(history),
-                Math.max(overridden.getOrDefault(history.log, 0L), tiers == null ? 0 : tiers.trimOffset(history.log)));
+                Math.max(
+                        overridden.getOrDefault(history.log, 0L),
+                        tiers == null ? 0 : tiers.requestedStart(history.log)));
         long first = firstUnfinished(state, from);
         if (truth.isExpired(history, first) && !truth.isUnclean(history.log) && !hasLostState(history)) {
             fail(history, first, "is unfinished, but retention by time has deleted it");

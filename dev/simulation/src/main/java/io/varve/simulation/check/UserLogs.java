@@ -57,8 +57,8 @@ public final class UserLogs extends Invariant {
         /** Returns the highest log start that trims and retention allow. */
         long deletableOffset(LogId id);
 
-        /** Returns the highest log start that an operator or the source of a mirror has asked for. */
-        long trimOffset(LogId id);
+        /** Returns the highest log start that a trim, the source of a mirror or the end of tiering has asked for. */
+        long requestedStart(LogId id);
     }
 
     private record Place(LogId id, BatchSeen batch) {}
@@ -118,7 +118,7 @@ public final class UserLogs extends Invariant {
     }
 
     /** A restore has copied the records below {@code endOffset} (O18), and loads the rest of its backup (O29). */
-    public void restored(LogId id, long endOffset, long backupEndOffset) {
+    public void restored(LogId id, long endOffset, long backupEndOffset, Map<Long, Boolean> commits) {
         PartitionTruth partition = evidence.partition(id);
         if (endOffset < partition.restoredEnd) {
             // By its own clock, this leader loads batches that the previous one left in the store.
@@ -127,6 +127,7 @@ public final class UserLogs extends Invariant {
         }
         partition.backupEnd = backupEndOffset;
         partition.restoredEnd = endOffset;
+        partition.restoredCommits = commits;
     }
 
     /** The remote records are committed again, unless another replica was elected meanwhile, which has yet to find them. */

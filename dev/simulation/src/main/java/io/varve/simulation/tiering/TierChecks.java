@@ -23,6 +23,7 @@ import io.varve.simulation.engine.NodeClock;
 import io.varve.simulation.engine.Scheduler;
 import io.varve.simulation.engine.SimRandom;
 import io.varve.simulation.mirror.Batch;
+import io.varve.simulation.mirror.Batch.Kind;
 import io.varve.simulation.mirror.SourceClients;
 import io.varve.storage.LogId;
 import io.varve.tiering.format.Formats;
@@ -41,6 +42,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Owns the bucket, follows the committed logs and metadata, and checks I52 and L14. Its parts check I53 to I56. */
@@ -215,8 +217,8 @@ public final class TierChecks implements UserLogs.Observer, UserLogs.Tiers {
     }
 
     @Override
-    public long trimOffset(LogId id) {
-        return log(id).trimOffset();
+    public long requestedStart(LogId id) {
+        return Math.max(log(id).trimOffset(), givenUpOffset(log(id)));
     }
 
     /** Returns the committed end offset. */
@@ -307,13 +309,19 @@ public final class TierChecks implements UserLogs.Observer, UserLogs.Tiers {
         return backup == null ? 0 : backup.endOffset();
     }
 
-    /** Returns the highest log start that a client may see. Disabling tiering gives up the records that were uploaded. */
+    /** Returns the highest log start that a client may see. */
     long startOffset(TierLog log) {
+        log.startOffset = Math.max(log.startOffset, givenUpOffset(log));
+        return log.startOffset;
+    }
+
+    /** Disabling tiering gives up the records that were uploaded. */
+    private long givenUpOffset(TierLog log) {
         for (int number = 0; number < log.topic.remotePrefix().number() && !log.isCompacted(); number++) {
             Backup removed = bucketChecks.backup(new RemotePrefix(log.id.topicId(), number), log.id.partition());
-            log.startOffset = Math.max(log.startOffset, removed == null ? 0 : removed.endOffset());
+            log.givenUpOffset = Math.max(log.givenUpOffset, removed == null ? 0 : removed.endOffset());
         }
-        return log.startOffset;
+        return log.givenUpOffset;
     }
 
     /** Returns the highest log start that a leader may show. During an outage, it expires records without telling anyone (O8). */
@@ -394,7 +402,12 @@ public final class TierChecks implements UserLogs.Observer, UserLogs.Tiers {
             seen.add(new BatchSeen(batch.baseOffset(), batch.endOffset(), History.epochOf(batch), batchId));
         }
         if (log.topic.isRestoring()) {
-            checker.userLogs().restored(id, offset, backup.endOffset());
+            Map<Long, Boolean> commits = past.undecided().stream()
+                    .map(Batch::baseOffset)
+                    .filter(base -> backup.history().outcome(base) != null)
+                    .collect(Collectors.toMap(
+                            base -> base, base -> backup.history().outcome(base) == Kind.COMMIT));
+            checker.userLogs().restored(id, offset, backup.endOffset(), commits);
         }
         checker.userLogs().resetting(node, id, seen);
         count(log.topic.isRestoring() ? "resets by restores" : "resets after a loss");

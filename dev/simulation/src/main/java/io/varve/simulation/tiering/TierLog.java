@@ -38,6 +38,9 @@ final class TierLog {
     /** The highest log start that was committed, or that a leader has chosen without the store. */
     long startOffset;
 
+    /** The highest remote end of a prefix that was given up. */
+    long givenUpOffset;
+
     /** The highest offset that an operator has asked to trim to. */
     long requestedTrim;
 
