@@ -120,10 +120,11 @@ public final class UserLogs extends Invariant {
     /** A restore has copied the records below {@code endOffset} (O18), and loads the rest of its backup (O29). */
     public void restored(LogId id, long endOffset, long backupEndOffset, Map<Long, Boolean> commits) {
         PartitionTruth partition = evidence.partition(id);
-        if (endOffset < partition.restoredEnd) {
-            // By its own clock, this leader loads batches that the previous one left in the store.
+        if (endOffset != partition.restoredEnd) {
+            // By its own clock, this leader loads batches that the previous one left in the store, or the reverse.
             // The copies have other producer ids, which changes the digests of all later batches too.
-            partition.staged.keySet().removeIf(key -> PartitionTruth.offsetOf(key) >= endOffset);
+            long from = Math.min(endOffset, partition.restoredEnd);
+            partition.staged.keySet().removeIf(key -> PartitionTruth.offsetOf(key) >= from);
         }
         partition.backupEnd = backupEndOffset;
         partition.restoredEnd = endOffset;

@@ -185,8 +185,8 @@ public final class CutChecks {
         writer.trim(checks.log(leader.id()), leader, offset);
     }
 
-    /** Whether a partition may be offline for good, so that no round is complete. */
+    /** Whether a partition may be offline or have an open transaction for good (T14), so that no round is complete. */
     public boolean hasLostPartition() {
-        return checks.liveLogs().stream().anyMatch(checks::hasOnlyDamagedCopy);
+        return checks.liveLogs().stream().anyMatch(log -> checks.hasOnlyDamagedCopy(log) || log.lacksMarker());
     }
 }

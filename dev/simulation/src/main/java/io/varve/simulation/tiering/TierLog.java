@@ -86,13 +86,18 @@ final class TierLog {
         return topic.partitions().get(id.partition());
     }
 
-    /** Returns the offset that uploads must reach. Only a paused mirror may keep a transaction open. */
+    /** Returns the offset that uploads must reach. Only a paused mirror or a lost marker (T14) may keep a transaction open. */
     long stableOffset() {
         return history.undecided().stream()
-                .filter(batch -> topic.mode().pause().isPresent())
+                .filter(batch -> topic.mode().pause().isPresent() || uncertain.contains(batch.baseOffset()))
                 .mapToLong(Batch::baseOffset)
                 .min()
                 .orElse(history.endOffset());
+    }
+
+    /** Whether a transaction is open because an unclean election may have lost its marker. */
+    boolean lacksMarker() {
+        return history.undecided().stream().anyMatch(batch -> uncertain.contains(batch.baseOffset()));
     }
 
     boolean isCompacted() {
