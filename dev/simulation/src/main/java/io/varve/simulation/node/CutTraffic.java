@@ -248,11 +248,11 @@ final class CutTraffic {
 
     @Nullable
     Violation missing() {
-        boolean isLost = checks.hasLostPartition()
+        boolean isBlocked = checks.mayBeBlockedForGood()
                 || image().topics().all().stream()
                         .anyMatch(topic ->
                                 topic.internal() && world.checker().hasOnlyDamagedCopy(new LogId(topic.id(), 0)));
-        return !isIn(world.plan()) || isLost || checks.points() > pointsDuringFaults
+        return !isIn(world.plan()) || isBlocked || checks.points() > pointsDuringFaults
                 ? null
                 : new Violation("L14", null, "no consistent point has followed the faults");
     }

@@ -185,8 +185,8 @@ public final class CutChecks {
         writer.trim(checks.log(leader.id()), leader, offset);
     }
 
-    /** Whether a partition may be offline or have an open transaction for good (T14), so that no round is complete. */
-    public boolean hasLostPartition() {
+    /** Whether no round may ever complete, because a partition has only a damaged copy or has lost a marker (T14). */
+    public boolean mayBeBlockedForGood() {
         return checks.liveLogs().stream().anyMatch(log -> checks.hasOnlyDamagedCopy(log) || log.lacksMarker());
     }
 }
